@@ -45,6 +45,7 @@ import { createKubeSnapshots } from '../workloads/k3s/snapshots/keeper.ts';
 import { createKeyNews } from '../workloads/key-change.ts';
 import { portTable } from '../workloads/ports.ts';
 import { createSlurmOrders } from '../workloads/slurm/orders/orders.ts';
+import { isAnyUsed } from '../workloads/used.ts';
 import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 import { createDeparture, type Departure } from './departure.ts';
 import { createEviction } from './eviction.ts';
@@ -118,19 +119,25 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     channel: discovery.channel,
     mayRestart: () => keyChanges?.mayRestart() ?? false,
     past: discovery.past,
+    isUsed: () => isAnyUsed(installed(WORKLOADS), paths),
   });
   const pace = () => stepOf(store.get('timers')?.step ?? USUAL);
-  const client = createClusterClient(
-    () => store.get('consensus'),
-    () => Math.max(CALL_MS, pace().callMs),
-  );
-  const states = createReplicas({ paths, channel: discovery.channel, client, get: store.get, log });
+  const callMs = () => Math.max(CALL_MS, pace().callMs);
+  const client = createClusterClient(() => store.get('consensus'), callMs);
+  const ofRoles = (): Resources['consensus'] | undefined => {
+    const now = store.get('consensus');
+    return roles.isIn(now?.genesis?.uuid) ? now : undefined;
+  };
+  const states = createReplicas({
+    ...{ paths, channel: discovery.channel, get: store.get, log },
+    client: createClusterClient(ofRoles, callMs),
+  });
   const nodeWorkloads = installed(NODE_WORKLOADS);
   const ask = askNodes(discovery.channel, store, nodeWorkloads);
   const roles = createRoles({
     states,
     client: createClusterClient(
-      () => store.get('consensus'),
+      ofRoles,
       () => (store.get('timers')?.leaseSeconds ?? pace().leaseSeconds) * 1_000 * ROLE_CALL,
     ),
     units,

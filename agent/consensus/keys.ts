@@ -1,7 +1,7 @@
 import type { EtcdClient } from '../etcd/types.ts';
+import { PREFIX } from '../records/keys.ts';
 
 /** The keys of consensus in etcd; all others belong to the registry. */
-export const PREFIX = '/clusteros/v1/';
 export const GENESIS_KEY = `${PREFIX}genesis`;
 export const wishKey = (wish: Wish, id: string) => `${PREFIX}${wish}/${id}`;
 
@@ -24,23 +24,6 @@ export async function readWishes(client: Pick<EtcdClient, 'txn'>): Promise<Recor
     for (const { key } of response.kvs) found[wish].add(key.slice(wishKey(wish, '').length));
   }
   return found;
-}
-
-/**
- * Whether etcd holds only keys of the agents. A prefix must not be empty, so each first character is queried
- * separately; names of keys are text.
- */
-export async function holdsOnlyOurs(client: EtcdClient): Promise<boolean> {
-  const firsts = Array.from({ length: 0x7f - 0x20 }, (_, index) => String.fromCharCode(0x20 + index));
-  const { responses } = await client.txn({
-    compare: [],
-    success: firsts.map((key) => ({ kind: 'range', key, prefix: true, limit: 200, keysOnly: true })),
-  });
-  return responses.every(
-    (response) =>
-      response.kind !== 'range' ||
-      (!response.more && response.kvs.every(({ key }) => key.startsWith(PREFIX))),
-  );
 }
 
 /** The UUID in a genesis as it stands in etcd, or undefined. */

@@ -42,6 +42,8 @@ export interface LifeDeps {
   readonly mayRestart?: () => boolean;
   /** What other nodes know of this one; without it, the data on the disk is trusted. */
   readonly past?: OwnPast;
+  /** Whether workloads have work of users on this node: see `Workload.isUsed`. */
+  readonly isUsed?: () => Promise<boolean>;
 }
 
 export async function beginLife(deps: LifeDeps, identity: Identity, first: Inputs): Promise<Life> {
@@ -89,7 +91,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
       const hasRivals = sight().sightings.some((other) => other.genesis.uuid !== genesis?.uuid);
       const found = await founding.pass({
         hasData,
-        empty: hasRivals && hasData ? await member.isEmpty() : false,
+        empty: hasRivals && hasData && (await member.isEmpty()) && !(await deps.isUsed?.()),
         quorum: last?.look.members !== undefined,
         quorumLostMs: last?.quorumLostMs,
       });

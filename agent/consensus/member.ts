@@ -14,7 +14,7 @@ import { type ClusterLook, endpointsOf, lookAtCluster } from './cluster-look.ts'
 import { holdsData, setAside } from './data.ts';
 import { carriersHere } from './endpoints.ts';
 import type { JoiningStep } from './joining.ts';
-import { GENESIS_KEY, holdsOnlyOurs, uuidIn, wishKey } from './keys.ts';
+import { GENESIS_KEY, uuidIn, wishKey } from './keys.ts';
 import { createLeaderDuties } from './leader-duties.ts';
 import { createLocalEtcd, type LocalEtcd, markOf, type Wish } from './local-etcd.ts';
 import { keepsSnapshots } from './maintenance.ts';
@@ -35,6 +35,7 @@ import type { MembershipStep } from './membership.ts';
 import { lookAtPast } from './old-data.ts';
 import { pin } from './pin.ts';
 import { createSnapshotKeeper, type SnapshotKeeper } from './snapshot-keeper.ts';
+import { isUntouched } from './untouched.ts';
 
 /** This node as a member or client of its cluster's etcd: carries out the decisions of member-step.ts. */
 export interface Member {
@@ -119,7 +120,7 @@ export function createMember({ paths, units, log, keeper, mayRestart, past }: Me
     hasApplied: (caKeys) => state.appliedKeys === markOf(caKeys),
     async isEmpty() {
       if ((state.look.members ?? state.look.remembered).length !== 1) return false;
-      return holdsOnlyOurs(client).catch((error) => expected(error, 'etcd.') ?? false);
+      return isUntouched(client).catch((error) => expected(error, 'etcd.') ?? false);
     },
     async pass(inputs) {
       const { self, caKeys, nowMs } = inputs;

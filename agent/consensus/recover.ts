@@ -12,8 +12,8 @@ import { clock, files, folders, programs } from '../host.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
+import { PREFIX } from '../records/keys.ts';
 import { dataFolder, freeName, holdsData, setAside } from './data.ts';
-import { PREFIX } from './keys.ts';
 import { awaited, type LocalEtcd, type Wish } from './local-etcd.ts';
 import { latestSnapshot, snapshotFolder } from './snapshots.ts';
 

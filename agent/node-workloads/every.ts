@@ -138,7 +138,7 @@ export function createEvery(deps: EveryDeps): EveryController {
 
   async function passAll(view: View, signal: AbortSignal) {
     await endAllBut((name) => workloads.some((it) => it.name === name));
-    const world = worldOf(view, undefined, clock.wallClock());
+    const world = worldOf(view, undefined);
     const passed: (Passed & { readonly name: string })[] = [];
     for (const workload of workloads) {
       const { name } = workload;
@@ -182,7 +182,7 @@ export function createEvery(deps: EveryDeps): EveryController {
         };
       }),
     async leave(signal) {
-      const context = lastView && contextOf(worldOf(lastView, undefined, clock.wallClock()), lastView);
+      const context = lastView && contextOf(worldOf(lastView, undefined), lastView);
       if (context === undefined) return;
       for (const { name, leave } of workloads) {
         await leave?.(context, signal).catch((error: unknown) => {

@@ -1,5 +1,7 @@
 /** Where the cluster's state stands in etcd. */
 export const PREFIX = '/clusteros/v1/';
+/** Records of replicated states. Not below the prefix, which every agent copies: they change several times a second. */
+export const STATES = '/clusteros/replica/v1/';
 
 export const KEYS = {
   node: (id: string) => `${PREFIX}nodes/${id}`,

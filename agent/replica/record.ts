@@ -1,14 +1,13 @@
 import * as z from 'zod';
 import { AgentError } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
-import { KEYS } from '../records/keys.ts';
+import { KEYS, STATES } from '../records/keys.ts';
 import { nodeId, parseValue } from '../records/records.ts';
 import { fencedTxn } from '../roles/fence.ts';
 import { wholeSchema } from './pack.ts';
 import { fenceOf } from './position.ts';
 
-/** Not below `/clusteros/v1/`, which every agent copies: this changes several times a second. */
-export const recordKey = (role: string) => `/clusteros/replica/v1/${role}`;
+export const recordKey = (role: string) => `${STATES}${role}`;
 
 const MOST_COPIES = 16;
 

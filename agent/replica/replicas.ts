@@ -3,7 +3,7 @@ import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { View } from '../engine/controller.ts';
 import { AgentError } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
-import { clock, longFiles } from '../host.ts';
+import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
 import { type Time, textOf, withDeadline } from '../roles/deadline.ts';
@@ -19,7 +19,8 @@ import { epochFrom } from './position.ts';
 import { replicaConditions, replicaState } from './report.ts';
 import { type Begin, restore } from './restore.ts';
 import { roleFolder } from './role-folder.ts';
-import { openStore, type Store } from './store.ts';
+import type { Store } from './store.ts';
+import { createStores, notesFolder } from './stores.ts';
 
 interface ReplicasDeps {
   readonly paths: Paths;
@@ -36,15 +37,7 @@ const FACTS_MS = 1_000;
 /** The states of roles on this node: of those that it holds, and copies of others. */
 export function createReplicas(deps: ReplicasDeps): StateKeepers {
   const { paths, channel, client, get } = deps;
-  const stores = new Map<string, Promise<Store>>();
-  const folderOf = (role: string) => path.join(paths.state, 'replicas', role);
-  const storeOf = (role: string): Promise<Store> => {
-    const store = stores.get(role) ?? openStore(longFiles.openDisk(folderOf(role)));
-    stores.set(role, store);
-    // The next one who asks tries again.
-    store.catch(() => stores.delete(role));
-    return store;
-  };
+  const storeOf = createStores(paths, () => get('consensus')?.genesis);
   serveCopies({ channel, get, client, storeOf });
   const keepers = new Map<string, StateKeeper>();
   return {
@@ -95,7 +88,7 @@ function createKeeper(
       const store = await storeOf(role.name);
       const begin = await restore({
         ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal },
-        folder: roleFolder({ folder: place, noteFile: path.join(paths.run, 'states', role.name) }),
+        folder: roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) }),
         connect: connect(epoch),
         others: eligible,
       });

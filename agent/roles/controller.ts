@@ -6,7 +6,7 @@ import type { EtcdClient } from '../etcd/types.ts';
 import { boottime, clock } from '../host.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
-import type { Role, RoleContext } from '../workloads/workload.ts';
+import type { Obstacle, Role, RoleContext } from '../workloads/workload.ts';
 import { ROLES } from '../workloads/workloads.ts';
 import { createAges } from './ages.ts';
 import { createAnswers } from './answers.ts';
@@ -17,7 +17,7 @@ import type { ServiceAddresses } from './role-lease.ts';
 import { createSeat, type Seat } from './seat.ts';
 import type { StateKeepers } from './state-keeper.ts';
 import { followRoles } from './watch.ts';
-import { worldOf } from './world.ts';
+import { RESIGNED_ENDED_BY, worldOf } from './world.ts';
 
 interface RolesDeps {
   /** Of the whole cluster, see `createClusterClient`. */
@@ -40,6 +40,11 @@ interface RolesDeps {
 interface RolesController extends Controller {
   /** Release every role cleanly, and take none until the agent restarts: before a node leaves. */
   resignAll(reason: string): Promise<void>;
+  /**
+   * Whether roles may write to the cluster with this UUID. After a change of the cluster they may not, until all have
+   * ended: a fence is a revision, and the holder in the other cluster may have the same one.
+   */
+  isIn(cluster: string | undefined): boolean;
 }
 
 /** systemd ends the agent and all that is bound to it 20 s after it asked: see `image-layers/agent.ts`. */
@@ -54,7 +59,9 @@ export function createRoles(deps: RolesDeps): RolesController {
   const stop = new AbortController();
   let seats: readonly Seat[] | undefined;
   let following: Promise<void> | undefined;
-  let resigned: string | undefined;
+  let resigned: Obstacle | undefined;
+  /** UUID of the cluster in which the roles were taken. */
+  let heldIn: string | undefined;
   let clean = false;
   let slack = 1;
   const ages = createAges<RoleState>(({ role }) => role);
@@ -88,7 +95,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   const answer = createAnswers({ client, time, failed: () => nudge() });
 
   const resignAll = async (reason: string): Promise<void> => {
-    resigned = reason;
+    resigned = { reason, endedBy: RESIGNED_ENDED_BY };
     const longestMs = Math.max(5_000, ...roles.map(({ stopMs }) => stopMs ?? 0)) * slack + 3_000;
     const all = Promise.all((seats ?? []).map((seat) => seat.tenure.resign(reason)));
     await settled(withDeadline(all, longestMs, time));
@@ -101,7 +108,9 @@ export function createRoles(deps: RolesDeps): RolesController {
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
       if (!clean) await cleanUp();
-      const world = worldOf(view, resigned, clock.wallClock());
+      const { uuid } = view.get('consensus')?.genesis ?? {};
+      if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
+      const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
       if (world === undefined) {
         // A node without identity or settings must not hold a role.
         for (const seat of seats ?? []) void seat.tenure.resign('this node is no longer ready');
@@ -150,6 +159,7 @@ export function createRoles(deps: RolesDeps): RolesController {
       };
     },
     resignAll,
+    isIn: (cluster) => cluster === heldIn,
     close: async () => {
       await settled(withDeadline(resignAll('the agent is stopping'), CLOSE_MS, time));
       stop.abort();
@@ -157,6 +167,11 @@ export function createRoles(deps: RolesDeps): RolesController {
     },
   };
 }
+
+const OTHER_CLUSTER: Obstacle = {
+  reason: 'this node is ending the roles of its former cluster',
+  endedBy: 'a few seconds',
+};
 
 function unwanted(roles: readonly Role[]): readonly RoleState[] {
   return roles.map(({ name }) => ({ role: name, state: 'unwanted' }));

@@ -59,7 +59,6 @@ function candidate(t: TestContext, endpoint: string, id: string) {
     versions: { agent: '', image: '', serf: '', etcd: '' },
     voterVersions: [],
     nodes: [],
-    isNew: false,
     holders: [],
     moves: {},
     workloads: DEFAULT_SETTINGS.workloads,

@@ -174,11 +174,6 @@ function apartOf(settings: World['workloads'][Role['name']]): readonly string[] 
   return 'apart' in settings ? settings.apart : [];
 }
 
-const STILL_ALONE: Obstacle = {
-  reason: 'this cluster has only this node, and has just begun',
-  endedBy: 'a second node; or automatically, one minute after it began',
-};
-
 /** @param isIdle whoever has the role keeps it while what it requires starts again */
 function mayRun(role: Role, world: World, isIdle: boolean): true | Obstacle {
   if (world.may !== true) return world.may;
@@ -186,8 +181,6 @@ function mayRun(role: Role, world: World, isIdle: boolean): true | Obstacle {
     const endedBy = `node-agent status says what ${role.requires} waits for`;
     return { reason: `it needs ${role.requires}, which does not run here yet`, endedBy };
   }
-  // A cluster with the state of a role gives way to no other, even if it has just begun: see genesis/meeting.ts.
-  if (isIdle && role.state !== undefined && world.isNew) return STILL_ALONE;
   const placed = mayPlace(role.name, world.workloads[role.name], world.labels);
   if (placed !== true) return placed;
   const fit = fits(role.needs, world.versions, world.voterVersions);

@@ -8,18 +8,17 @@ import { worldOf } from './world.ts';
 
 const [ME = ''] = IDS;
 const SETTINGS = { ...DEFAULT_SETTINGS, labels: { disk: 'hdd' } };
-const NOW = new Date('2026-12-21T12:00:00Z');
 const EMPTY = { nodes: [], addresses: {}, names: {}, holders: [], evicted: [], tokens: [] };
 
-function worldWith(registry: Resources['registry'] | undefined, confirmed = true) {
+function worldWith(registry: Resources['registry'] | undefined) {
   const resources = {
     facts: { identity: { id: ME }, settings: { settings: SETTINGS } },
-    consensus: { confirmed, place: 'voter', quorum: true, endpoints: ['x'], voters: [ME], learners: [] },
+    consensus: { place: 'voter', quorum: true, endpoints: ['x'], voters: [ME], learners: [] },
     mesh: { ready: true },
     registry,
   } as unknown as Resources;
   const view: View = { get: (name) => resources[name], nudge: () => {} };
-  const world = worldOf(view, undefined, NOW);
+  const world = worldOf(view, undefined);
   assert.ok(world);
   return world;
 }
@@ -35,16 +34,4 @@ test('a node that has not read the changed labels holds no role', () => {
   const { may } = worldWith(undefined);
   assert.ok(may !== true);
   assert.match(may.reason, /registry/);
-});
-
-test('a cluster is new for a minute after its first node began it, unless a second one confirms it', () => {
-  const began = (secondsAgo: number) => {
-    const registeredAt = new Date(NOW.getTime() - secondsAgo * 1000).toISOString();
-    return { ...EMPTY, nodes: [{ id: ME, registeredAt }] } as unknown as Resources['registry'];
-  };
-  assert.equal(worldWith(EMPTY, false).isNew, true);
-  assert.equal(worldWith(began(59), false).isNew, true);
-  assert.equal(worldWith(began(60), false).isNew, false);
-  assert.equal(worldWith(began(-3600), false).isNew, false, 'the clock was set back');
-  assert.equal(worldWith(began(1), true).isNew, false);
 });

@@ -29,8 +29,6 @@ export interface World {
   readonly alive: readonly string[];
   readonly versions: Card['versions'];
   readonly voterVersions: readonly Card['versions'][];
-  /** It is alone in a cluster that has just begun: another one, as young, may be found any moment. */
-  readonly isNew: boolean;
   readonly holders: readonly Holder[];
   readonly moves: Readonly<Record<string, Move>>;
   readonly workloads: WorkloadSettings;
@@ -42,7 +40,7 @@ export interface World {
   readonly nodes: readonly { readonly id: string; readonly labels: Labels }[];
 }
 
-const RESIGNED_ENDED_BY = 'a restart of the agent; after a leave: node-agent join ADDRESS';
+export const RESIGNED_ENDED_BY = 'a restart of the agent; after a leave: node-agent join ADDRESS';
 const NOT_REACHABLE: Obstacle = {
   reason: 'etcd is not reachable yet',
   endedBy: 'a voter that this node reaches through the mesh: node-agent members',
@@ -53,14 +51,8 @@ const REGISTRY_UNREAD: Obstacle = {
   endedBy: 'the first answer from etcd, within seconds',
 };
 
-/** Switches forward nothing for up to 50 s after a machine was connected (IEEE 802.1D). */
-const NEW_MS = 60_000;
-
-/**
- * @param resigned why this node releases its roles permanently
- * @param now by the clock of this node
- */
-export function worldOf(view: View, resigned: string | undefined, now: Date): World | undefined {
+/** @param resigned why this node releases its roles */
+export function worldOf(view: View, resigned: Obstacle | undefined): World | undefined {
   const self = selfIn(view);
   if (self === undefined) return undefined;
   const { identity, settings } = self;
@@ -70,10 +62,7 @@ export function worldOf(view: View, resigned: string | undefined, now: Date): Wo
   const cards = view.get('cards') ?? [];
   const voters = consensus?.voters ?? [];
   const registry = view.get('registry');
-  const may =
-    resigned === undefined
-      ? mayHold(view, identity.id, consensus)
-      : { reason: resigned, endedBy: RESIGNED_ENDED_BY };
+  const may = resigned ?? mayHold(view, identity.id, consensus);
   return {
     me: identity.id,
     leaseSeconds: timers.leaseSeconds,
@@ -91,7 +80,6 @@ export function worldOf(view: View, resigned: string | undefined, now: Date): Wo
       const known = cards.find(({ card }) => card.id === id);
       return known === undefined ? [] : [known.card.versions];
     }),
-    isNew: !settings.consensus.bootstrap && isNew(view, identity.id, now),
     holders: registry?.holders ?? [],
     moves: registry?.moves ?? {},
     workloads: settings.workloads,
@@ -99,15 +87,6 @@ export function worldOf(view: View, resigned: string | undefined, now: Date): Wo
     labels: changedLabels(settings.labels, registry?.labels?.[identity.id]),
     nodes: [...nodeLabels(registry)].map(([id, labels]) => ({ id, labels })),
   };
-}
-
-function isNew({ get }: View, me: string, now: Date): boolean {
-  if (get('consensus')?.confirmed !== false) return false;
-  const since = get('registry')?.nodes.find(({ id }) => id === me)?.registeredAt;
-  if (since === undefined) return true;
-  const ageMs = now.getTime() - Date.parse(since);
-  // The clock may have been set back.
-  return ageMs >= 0 && ageMs < NEW_MS;
 }
 
 function mayHold(view: View, me: string, consensus: Consensus | undefined): true | Obstacle {

@@ -27,6 +27,11 @@ interface Common {
    * @returns whether this node is done with the phase
    */
   keyChanges?(change: KeyChange): boolean;
+  /**
+   * Whether it has work of users on this node; true when that cannot be told. Asked when a node that was alone meets
+   * another cluster: it joins that one, and gives up its own, only if nothing is used.
+   */
+  isUsed?(paths: Paths): Promise<boolean>;
   /** What it listens on, and who may reach that. All else is closed to other machines, the cluster's own too. */
   ports?(settings: Settings): readonly Port[];
 }

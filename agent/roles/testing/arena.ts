@@ -107,7 +107,6 @@ function createMachine(
     alive: ids,
     versions: { agent: '', image: '', serf: '', etcd: '' },
     voterVersions: [],
-    isNew: false,
     holders: [],
     moves: {},
     workloads: DEFAULT_SETTINGS.workloads,

@@ -4,7 +4,8 @@ import { expected } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { API_ADDRESS, K3S } from './config.ts';
-import { createKube, type Kube, type KubeNode } from './kube.ts';
+import { createKube, type Kube } from './kube.ts';
+import type { KubeNode } from './kube-answers.ts';
 import { followLabels } from './labels.ts';
 import { placesIn } from './membership.ts';
 import {

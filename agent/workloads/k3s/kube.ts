@@ -1,26 +1,20 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import type { LabelChanges, Labels } from '../../config/labels.ts';
+import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
 import { files, httpsJson } from '../../host.ts';
-import { ID_LABEL, LEAVING_LABEL, PORTS } from './config.ts';
-
-/** A node as Kubernetes has it. */
-export interface KubeNode {
-  readonly name: string;
-  /** Node id, as it said when it registered. */
-  readonly id: string | undefined;
-  readonly labels: Labels;
-  readonly isReady: boolean;
-  /** It was to leave the cluster, and gets no new pods: see `evacuate`. */
-  readonly isLeaving: boolean;
-}
-
-export interface KubePod {
-  readonly name: string;
-  /** As kubectl shows it: `Running`, `Pending`, `CrashLoopBackOff`. */
-  readonly status: string;
-}
+import { LEAVING_LABEL, PORTS } from './config.ts';
+import {
+  firstFault,
+  jsonOf,
+  type KubeNode,
+  type KubePod,
+  movablePods,
+  noAnswer,
+  nodesIn,
+  podsIn,
+  rowsIn,
+} from './kube-answers.ts';
 
 /** The API of the server on this node, as its administrator. */
 export interface Kube {
@@ -32,6 +26,8 @@ export interface Kube {
   whyNotReady(name: string): Promise<string>;
   /** Of one namespace, or of all. @throws AgentError `k3s.no-answer` */
   pods(namespace?: string): Promise<readonly KubePod[]>;
+  /** Whether it has objects of users: see {@link OF_USERS}. @throws AgentError `k3s.no-answer` */
+  isUsed(): Promise<boolean>;
   /** With its membership in etcd, when it is a server; what is not there is fine. @throws AgentError `k3s.no-answer` */
   removeNode(name: string): Promise<void>;
   /**
@@ -58,40 +54,18 @@ const grantSchema = z.object({ status: z.object({ token: z.string() }) });
 const AS_PATCH = { 'content-type': 'application/merge-patch+json' };
 const AS_METADATA = { accept: 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io' };
 
-const podsSchema = z.object({
-  items: z
-    .array(
-      z.object({
-        metadata: z.object({
-          name: z.string(),
-          namespace: z.string(),
-          deletionTimestamp: z.string().optional(),
-          annotations: z.record(z.string(), z.string()).default({}),
-          ownerReferences: z.array(z.object({ kind: z.string() })).default([]),
-        }),
-      }),
-    )
-    .nullable(),
-});
+/** A new Kubernetes has none of these outside `kube-system`, but for the certificate in each namespace. */
+const OF_USERS = [
+  ...['pods', 'secrets', 'configmaps', 'persistentvolumeclaims'].map((kind) => `/api/v1/${kind}`),
+  ...['apps/v1/deployments', 'apps/v1/statefulsets', 'batch/v1/cronjobs'].map((kind) => `/apis/${kind}`),
+];
+const NOT_BUILT_IN = 'metadata.namespace!=kube-system,metadata.name!=kube-root-ca.crt';
 
 const LIMIT = 16 * 1024;
 const ANSWER = { timeoutMs: 5_000, maxBytes: 32 * 1024 * 1024 };
 const CONNECT_MS = 3_000;
 /** Columns and labels in place of whole objects, each of which has tens of KiB; see "Receiving resources as Tables". */
 const AS_TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-
-const metadataSchema = z.object({
-  name: z.string(),
-  labels: z.record(z.string(), z.string()).default({}),
-});
-const tableSchema = z.object({
-  columnDefinitions: z.array(z.object({ name: z.string() })),
-  rows: z
-    .array(
-      z.object({ cells: z.array(z.unknown()), object: z.object({ metadata: metadataSchema }).nullish() }),
-    )
-    .nullable(),
-});
 
 const nodeSchema = z.object({
   status: z.object({ conditions: z.array(z.object({ type: z.string(), message: z.string().default('') })) }),
@@ -130,6 +104,12 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     return httpsJson.openOrigin(api, { tls: { ca, certificate, key }, connectMs: CONNECT_MS });
   }
 
+  async function list(resource: string, form = AS_TABLE): Promise<string> {
+    const { status, text } = await ask('GET', resource, form);
+    if (status !== 200) throw noAnswer(`status ${status}`);
+    return text;
+  }
+
   /** What is there already is fine. */
   async function create(resource: string, object: object): Promise<string> {
     const { status, text } = await ask('POST', resource, {}, object);
@@ -151,11 +131,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
         return error instanceof AgentError ? (error.evidence ?? error.message) : String(error);
       }
     },
-    async nodes() {
-      const { status, text } = await ask('GET', '/api/v1/nodes?includeObject=Metadata', AS_TABLE);
-      if (status !== 200) throw noAnswer(`status ${status}`);
-      return nodesIn(text);
-    },
+    nodes: async () => nodesIn(await list('/api/v1/nodes?includeObject=Metadata')),
     async whyNotReady(name) {
       const { text } = await ask('GET', `/api/v1/nodes/${encodeURIComponent(name)}`);
       const conditions = nodeSchema.safeParse(jsonOf(text)).data?.status.conditions ?? [];
@@ -165,9 +141,12 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       const where = namespace === undefined ? '' : `namespaces/${namespace}/`;
       // From the server's memory: there may be thousands.
       const query = 'includeObject=None&resourceVersion=0';
-      const { status, text } = await ask('GET', `/api/v1/${where}pods?${query}`, AS_TABLE);
-      if (status !== 200) throw noAnswer(`status ${status}`);
-      return podsIn(text);
+      return podsIn(await list(`/api/v1/${where}pods?${query}`));
+    },
+    async isUsed() {
+      const query = new URLSearchParams({ fieldSelector: NOT_BUILT_IN, includeObject: 'None', limit: '1' });
+      for (const kind of OF_USERS) if (rowsIn(await list(`${kind}?${query}`)).length > 0) return true;
+      return false;
     },
     async removeNode(name) {
       const { status } = await ask('DELETE', `/api/v1/nodes/${encodeURIComponent(name)}`);
@@ -176,9 +155,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     async evacuate(name) {
       await change(name, { metadata: { labels: { [LEAVING_LABEL]: 'yes' } }, spec: { unschedulable: true } });
       const query = new URLSearchParams({ fieldSelector: `spec.nodeName=${name}` });
-      const { status, text } = await ask('GET', `/api/v1/pods?${query}`, AS_METADATA);
-      if (status !== 200) throw noAnswer(`status ${status}`);
-      const pods = movablePods(text);
+      const pods = movablePods(await list(`/api/v1/pods?${query}`, AS_METADATA));
       for (const { name: pod, namespace, isEnding } of pods) {
         const metadata = { name: pod, namespace };
         const wish = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
@@ -210,75 +187,4 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       return { ca: await read('server-ca.crt'), token: data.status.token };
     },
   };
-}
-
-/** @throws AgentError `k3s.no-answer` for what is no such table. Pure */
-export function nodesIn(text: string): readonly KubeNode[] {
-  return rowsIn(text).map(({ name, status, labels }) => ({
-    name,
-    id: labels[ID_LABEL],
-    labels,
-    // `Ready,SchedulingDisabled` while it is drained.
-    isReady: status.split(',').includes('Ready'),
-    isLeaving: labels[LEAVING_LABEL] !== undefined,
-  }));
-}
-
-/** @throws AgentError `k3s.no-answer` for what is no such table. Pure */
-export function podsIn(text: string): readonly KubePod[] {
-  return rowsIn(text).map(({ name, status }) => ({ name, status }));
-}
-
-function rowsIn(text: string) {
-  const { data } = tableSchema.safeParse(jsonOf(text));
-  if (data === undefined) throw noAnswer('its list cannot be read');
-  const [name, status] = ['Name', 'Status'].map((column) =>
-    data.columnDefinitions.findIndex((each) => each.name === column),
-  );
-  return (data.rows ?? []).map(({ cells, object }) => ({
-    name: String(cells[name ?? 0]),
-    status: String(cells[status ?? 0]),
-    labels: object?.metadata.labels ?? {},
-  }));
-}
-
-/** Those that can run elsewhere: neither of a DaemonSet, nor from a file of the node. Pure. @throws AgentError `k3s.no-answer` */
-export function movablePods(text: string) {
-  const { data } = podsSchema.safeParse(jsonOf(text));
-  if (data === undefined) throw noAnswer('its list of pods cannot be read');
-  return (data.items ?? [])
-    .map(({ metadata }) => metadata)
-    .filter(({ annotations }) => annotations['kubernetes.io/config.mirror'] === undefined)
-    .filter(({ ownerReferences }) => !ownerReferences.some(({ kind }) => kind === 'DaemonSet'))
-    .map(({ name, namespace, deletionTimestamp }) => ({
-      ...{ name, namespace },
-      isEnding: deletionTimestamp !== undefined,
-    }));
-}
-
-/** Undefined for what is none. */
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    return undefined;
-  }
-}
-
-/** `[-]etcd failed: reason withheld` among lines of what works, or the message of a Status object. */
-function firstFault(text: string): string {
-  const [, fault] = /^\[-\](.{1,100})/m.exec(text) ?? /"message": ?"([^"]{1,100})/.exec(text) ?? [];
-  return fault ?? text.slice(0, 100).trim();
-}
-
-function noAnswer(evidence: string, cause?: unknown): AgentError {
-  return new AgentError({
-    code: 'k3s.no-answer',
-    exit: 'notRunning',
-    message: 'the API of Kubernetes on this node does not answer',
-    evidence,
-    fix: 'journalctl -u clusteros-node-k3s-server',
-    cause,
-  });
 }

@@ -2,7 +2,8 @@ import type { LabelChanges, Labels } from '../../config/labels.ts';
 import { nodeLabels } from '../../registry/node-labels.ts';
 import type { Registry } from '../../registry/registry.ts';
 import { ID_LABEL, LABELS, LEAVING_LABEL } from './config.ts';
-import type { Kube, KubeNode } from './kube.ts';
+import type { Kube } from './kube.ts';
+import type { KubeNode } from './kube-answers.ts';
 
 /** Labels of Kubernetes by which Cluster-OS knows a node: no label of an operator replaces them. */
 const RESERVED: readonly string[] = [ID_LABEL, LEAVING_LABEL];

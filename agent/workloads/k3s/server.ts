@@ -15,6 +15,7 @@ import {
   mayStart,
   membershipOf,
   placesIn,
+  readMembership,
 } from './membership.ts';
 import { runsPods } from './runs-pods.ts';
 import { candidatesIn, SERVER, type Seats, seatsIn } from './seats.ts';
@@ -117,6 +118,11 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
       }
       const endedBy = 'usually a minute; else see journalctl -u clusteros-node-k3s-server';
       return { reason: `Kubernetes is starting here: ${answer}`, endedBy };
+    },
+    async isUsed(paths) {
+      if ((await readMembership(paths)) === undefined || own?.seats.begun === false) return false;
+      kube ??= kubeIn(placesIn(paths).data);
+      return kube.isUsed().catch((error) => expected(error, 'k3s.') ?? true);
     },
     answers: {
       [JOIN]: async (asker = '') => {

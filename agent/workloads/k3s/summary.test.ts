@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { podsIn } from './kube.ts';
+import { podsIn } from './kube-answers.ts';
 import { createLasting, summaryOf, troubleWith } from './summary.ts';
 
 /** As k3s 1.34 answers with `includeObject=None`. */

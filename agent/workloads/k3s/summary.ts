@@ -1,7 +1,7 @@
 import type { FoundCondition } from '../../engine/controller.ts';
 import { WORDS_LIMIT } from '../../records/records.ts';
 import type { RoleReport } from '../../registry/registry.ts';
-import type { KubeNode, KubePod } from './kube.ts';
+import type { KubeNode, KubePod } from './kube-answers.ts';
 
 export interface Work {
   readonly nodes: readonly KubeNode[];

@@ -11,6 +11,7 @@ import { CONTROLLER, CONTROLLER_ADDRESS } from './node.ts';
 import { recover } from './recovery/recover.ts';
 import {
   type Crash,
+  hadJobs,
   isLeftToRecover,
   keepEndedShort,
   lastJobIn,
@@ -97,6 +98,7 @@ export function createSlurmController(): Role {
       folder: STATE,
       facts: async () => ({ nextJob: String(nextJob) }),
     },
+    isUsed: (paths) => hadJobs(stateFolder({ paths })),
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
       share = undefined;

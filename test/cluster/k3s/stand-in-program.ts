@@ -166,10 +166,10 @@ async function answer(request: IncomingMessage): Promise<{ status: number; body:
     const { metadata } = (await json(request)) as { metadata: { labels: Record<string, string | null> } };
     return write({ kind: 'label', name: node, labels: metadata.labels });
   }
-  return { status: 200, body: request.url?.includes('/pods') ? NO_PODS : tableOf(now.store) };
+  return { status: 200, body: request.url?.includes('/nodes') ? tableOf(now.store) : NOTHING };
 }
 
-const NO_PODS = { columnDefinitions: [], rows: [], items: [] };
+const NOTHING = { columnDefinitions: [], rows: [], items: [] };
 
 const SERVER = { 'node-role.kubernetes.io/control-plane': 'true' };
 

@@ -40,6 +40,16 @@ export async function lastJobIn(stateFolder: string): Promise<number> {
   return Math.max(0, ...[scripts.at(-1)?.job, ended.at(-1)?.job].map((job) => Number(job ?? 0)));
 }
 
+/** Without a job, `job_state` of SLURM 24.11 is a header of some 50 bytes; each job adds several hundred. */
+const NO_JOBS_BYTES = 200;
+
+/** Whether the queue has a job, or ever had one. Those of `srun` and `salloc` have no script. */
+export async function hadJobs(stateFolder: string): Promise<boolean> {
+  const saved = ['job_state', 'job_state.old'].map((name) => files.look(path.join(stateFolder, name)));
+  const hasSaved = (await Promise.all(saved)).some((file) => (file?.size ?? 0) > NO_JOBS_BYTES);
+  return hasSaved || (await lastJobIn(stateFolder)) > 0;
+}
+
 export async function readEnded(stateFolder: string) {
   const parts = [`${ENDED_LOG}.1`, ENDED_LOG].map(async (name) => {
     const found = await files.readLimited(path.join(stateFolder, name), LOG_BYTES);
