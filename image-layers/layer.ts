@@ -13,6 +13,12 @@ export interface Layer {
   readonly notOn?: readonly BaseName[];
   /** `all` goes into every base; a base's own list is added to it. */
   readonly packages: Readonly<Partial<Record<BaseName | 'all', readonly string[]>>>;
+  /** Versions of its packages that lack security updates: no image is built with one. */
+  readonly insecure?: readonly {
+    readonly name: string;
+    readonly version: string;
+    readonly fixedIn: string;
+  }[];
   readonly files: readonly LayerFile[];
   readonly links: readonly LayerLink[];
   readonly units: readonly LayerUnit[];

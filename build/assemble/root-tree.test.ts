@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { Layer } from '../../image-layers/layer.ts';
+import { slurm } from '../../image-layers/slurm.ts';
 import { planOf } from '../rootfs/testing/archive.ts';
 import { diskFiles } from './qcow2-image.ts';
 import { makeRootTree } from './root-tree.ts';
@@ -12,7 +14,7 @@ const TOOLS = needs('tar');
 const STATUS = 'Package: dbus\nStatus: install ok installed\nArchitecture: amd64\nVersion: 1\n';
 
 /** The tree from a tar file of these files and links (a target begins with `->`). */
-async function make(t: TestContext, content: Record<string, string>) {
+async function make(t: TestContext, content: Record<string, string>, layers: readonly Layer[] = []) {
   const folder = freshFolder(t);
   const root = path.join(folder, 'root');
   for (const [name, text] of Object.entries({ 'var/lib/dpkg/status': STATUS, ...content })) {
@@ -28,7 +30,7 @@ async function make(t: TestContext, content: Record<string, string>) {
   t.after(() => Promise.all([packages.close(), handle.close()]));
   const plan = planOf('http://proxy.example/debian', { files: [], links: [], units: [], removes: [] });
   return await makeRootTree({
-    plan,
+    plan: { ...plan, layers: [...plan.layers, ...layers] },
     packages: await readTarIndex(packages),
     agent: { handle, size: 9 },
     largeFiles: [{ path: '/usr/lib/large', mode: 0o600, handle, size: 3 }],
@@ -79,4 +81,13 @@ test('files are read through links, and a missing file is named', TOOLS, async (
 test('half-configured packages stop the build', TOOLS, async (t) => {
   const status = STATUS.replace('ok installed', 'ok half-configured');
   await assert.rejects(make(t, { 'var/lib/dpkg/status': status }), /dbus is left in the state/);
+});
+
+test('SLURM without its security updates is refused, and the patched one is not', TOOLS, async (t) => {
+  const withSlurm = (version: string) => {
+    const status = STATUS.replace('dbus', 'slurmctld').replace('Version: 1', `Version: ${version}`);
+    return make(t, { 'var/lib/dpkg/status': status }, [slurm]);
+  };
+  await assert.rejects(withSlurm('24.11.5-4'), { code: 'packages.insecure' });
+  await withSlurm('24.11.5-4+deb13u1');
 });

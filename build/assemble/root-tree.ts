@@ -1,7 +1,9 @@
 /** The root file system of an image: the packages' tree with our files on top. */
+
 import { AGENT_PATH } from '../../image-layers/agent.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import type { Plan } from '../definition/plan.ts';
+import { OperatorError } from '../errors.ts';
 import type { files } from '../host.ts';
 import { type InstalledPackage, parseDpkgStatus } from '../rootfs/dpkg-status.ts';
 import { ACCOUNT_FILES, withUsers } from './accounts.ts';
@@ -35,6 +37,7 @@ interface RootTreeInput {
   readonly imageId: string;
 }
 
+/** @throws OperatorError `packages.insecure` */
 export async function makeRootTree(input: RootTreeInput): Promise<RootTree> {
   const { plan, packages, epoch } = input;
   const programs = [...input.largeFiles, { path: AGENT_PATH, mode: 0o755, ...input.agent }];
@@ -63,7 +66,23 @@ export async function makeRootTree(input: RootTreeInput): Promise<RootTree> {
     const source = Buffer.from(withUsers(file, (await read(file)).toString('utf8'), users));
     tree.set(file.slice(1), { ...node, size: source.length, source });
   }
-  return { tree, read, packages: parseDpkgStatus((await read('/var/lib/dpkg/status')).toString('utf8')) };
+  const installed = parseDpkgStatus((await read('/var/lib/dpkg/status')).toString('utf8'));
+  refuseInsecure(plan, installed);
+  return { tree, read, packages: installed };
+}
+
+/** A plan names packages; their versions are known only once apt has chosen them. */
+function refuseInsecure({ layers }: Plan, installed: readonly InstalledPackage[]): void {
+  for (const layer of layers) {
+    for (const { name, version, fixedIn } of layer.insecure ?? []) {
+      if (!installed.some((it) => it.name === name && it.version === version)) continue;
+      throw new OperatorError({
+        code: 'packages.insecure',
+        message: `the archive has ${name} ${version}, which lacks the security updates of ${fixedIn}`,
+        fix: `use a current base.security_mirror or a later snapshot; or omit it: layers: {${layer.name}: false}`,
+      });
+    }
+  }
 }
 
 /** Files that depend on where the packages come from. */
