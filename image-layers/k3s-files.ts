@@ -16,6 +16,7 @@ const unit = (kind: 'server' | 'agent', summary: string): LayerFile => ({
 Description=Cluster-OS ${summary}
 Documentation=https://docs.k3s.io
 # Started by node-agent.service, and not stopped with it: pods go on, also while this starts again.
+Wants=clusteros-drain.service
 StartLimitIntervalSec=0
 
 [Service]

@@ -40,6 +40,31 @@ ProcSubset=pid
 RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET
 `,
     },
+    {
+      path: '/etc/systemd/system/clusteros-drain.service',
+      mode: 0o644,
+      text: `[Unit]
+Description=Cluster-OS wait for jobs and pods at shutdown
+# Units stop in the reverse order: all that jobs need is still there while this one stops.
+After=node-agent.service clusteros-etcd.service clusteros-serf.service clusteros-wireguard.service
+After=network.target remote-fs.target dbus.service
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=-/bin/sh -c 'systemctl is-system-running | grep --quiet stopping && exec ${AGENT_PATH} before-shutdown'
+# The limit is the setting shutdown.wait.
+TimeoutStopSec=26min
+StandardOutput=journal+console
+SyslogIdentifier=clusteros-drain
+`,
+    },
+    // Jobs and pods run in scopes, which systemd would end at once. A name that ends in a dash is a prefix: systemd.unit(5).
+    ...['clusteros-node-.service', 'clusteros-role-.service', 'scope'].map((units) => ({
+      path: `/etc/systemd/system/${units}.d/50-clusteros-drain.conf`,
+      mode: 0o644,
+      text: '[Unit]\nBefore=clusteros-drain.service\n',
+    })),
   ],
   links: [],
   units: [],

@@ -12,6 +12,7 @@ export const slurm: Layer = {
     // Its plugins open this library, and the package does not ask for it.
     'ubuntu-24.04': ['libpmix2t64'],
   },
+  insecure: [{ name: 'slurmctld', version: '24.11.5-4', fixedIn: 'trixie-security' }],
   files: [
     {
       path: '/etc/systemd/system/clusteros-node-munge.service',
@@ -52,6 +53,7 @@ RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET AF_INET6
 Description=Cluster-OS jobs on this node (slurmd)
 Documentation=man:slurmd(8)
 # Started by node-agent.service once there is a controller, and not stopped with it: jobs go on.
+Wants=clusteros-drain.service
 StartLimitIntervalSec=0
 
 [Service]
@@ -121,6 +123,8 @@ d /run/clusteros/munge 2750 root clusteros-munge -
 d /run/clusteros/slurm 2750 root slurm -
 # slurmctld looks for it too, also on a node that takes no jobs.
 f /run/clusteros/slurm/gpus.conf 0640 root slurm -
+# For the agent, which sees only processes in /proc.
+C /run/clusteros/cpuinfo 0444 root root - /proc/cpuinfo
 `,
     },
     {

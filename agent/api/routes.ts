@@ -115,6 +115,7 @@ export const ROUTES: readonly Route[] = [
   post('/v1/join', address, (does, wish) => does.join(wish.address)),
   post('/v1/join/forget', address, (does, wish) => does.forgetJoin(wish.address)),
   post('/v1/leave', nobody, (does) => does.leave()),
+  post('/v1/drain', nobody, (does) => does.drain()),
   post('/v1/evict', evictWish, (does, { node, revokeTokens }, parts) => {
     const { id, name } = findMember(parts.snapshot().view?.members ?? [], node);
     return does.evict(id, { name, revokeTokens });

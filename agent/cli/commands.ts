@@ -224,6 +224,13 @@ export const COMMANDS: readonly CommandRow[] = [
     load: async () => (await import('./debug.ts')).graph,
   },
   {
+    name: 'before-shutdown',
+    summary: 'wait for the jobs and pods of this node; started by systemd',
+    hidden: true,
+    examples: ['journalctl --boot=-1 --unit=clusteros-drain'],
+    load: async () => (await import('./before-shutdown.ts')).beforeShutdown,
+  },
+  {
     name: 'page',
     summary: 'serve the status page; started by the agent',
     hidden: true,

@@ -48,6 +48,7 @@ async function station(t: TestContext, answer: string | undefined = undefined, t
     moveRole: async (role: string, { id, name, status }: MoveTarget) =>
       asked.push([role, id, name, status]) && { done: 'moved' },
     drainNode: async (node: string, reason: string) => asked.push([node, reason]) && { done: 'drained' },
+    drain: async () => ({ running: ['job 17', 'pod lab/web'], waitSeconds: 1 }),
     jobsOn: async () => running.splice(0, 1),
     lostJobs: async () => [
       { was: '17', at: '2026-01-01T00:00:00Z', user: 20001, name: 'nap', now: '10018' },
@@ -266,4 +267,9 @@ test('slurm lost shows the outcome of each job that a crash removed', async (t) 
   assert.match(text, /^17 +nap +20001 +2026-01-01T00:00:00Z +submitted again as 10018$/m);
   assert.match(text, /^18 +- +- +2026-01-01T00:00:00Z +lost: not saved in time$/m);
   assert.equal(JSON.parse(await run('slurm', 'lost', '--json')).jobs.length, 2);
+});
+
+test('a shutdown names the jobs and pods that outlast its limit, and continues', async (t) => {
+  const { run } = await station(t);
+  assert.match(await run('before-shutdown'), /1 s have passed; shutting down with job 17, pod lab\/web\n$/);
 });

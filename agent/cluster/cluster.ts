@@ -244,6 +244,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const operations = createOrders({
     ...{ store, paths, log, consensus, keys, departure, joinsChanged, again, slurm, k3s },
     etcd: client,
+    drain: () => every.drain(stop),
     forceLeave: gossip.evict,
     logout: createLogout({ channel: discovery.channel, get: store.get, isOpen: accounts.isOpen }),
   });

@@ -29,6 +29,8 @@ interface OrderDeps {
   readonly consensus: ConsensusPart;
   readonly keys: KeyHolder;
   readonly departure: Departure;
+  /** @returns what still runs on this node */
+  readonly drain: () => Promise<readonly string[]>;
   readonly slurm: SlurmDesk;
   readonly logout: AccountDeps['logout'];
   readonly k3s: K3sOrders;
@@ -61,6 +63,10 @@ export function createOrders(deps: OrderDeps): Operations {
     },
     forceLeave: deps.forceLeave,
     leave: departure.leave,
+    drain: async () => ({
+      running: await deps.drain(),
+      waitSeconds: store.get('facts')?.settings.settings?.shutdown.wait ?? 0,
+    }),
     slurm: deps.slurm,
     accounts: {
       systemAccounts: deps.paths.systemAccounts,

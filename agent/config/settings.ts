@@ -149,6 +149,17 @@ export const settingsSchema = z
           ),
       })
       .prefault({}),
+    shutdown: z
+      .strictObject({
+        // systemd cuts the power 30 minutes after a shutdown began: JobTimeoutSec= of poweroff.target.
+        wait: z
+          .int()
+          .min(0)
+          .max(1_500)
+          .default(120)
+          .describe('seconds that a shutdown or reboot waits for jobs and pods'),
+      })
+      .prefault({}),
     metrics: z
       .strictObject({
         port: port.default(initialPort('metrics', 'port')).describe('Prometheus metrics, tcp in the mesh'),

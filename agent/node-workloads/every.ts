@@ -1,5 +1,6 @@
 import type { Controller, View } from '../engine/controller.ts';
 import type { NodeWorkloadState } from '../engine/resources.ts';
+import { selfIn } from '../engine/self.ts';
 import { createTurns } from '../engine/turns.ts';
 import type { Units } from '../engine/units.ts';
 import { clock } from '../host.ts';
@@ -7,11 +8,12 @@ import { keyInForce } from '../identity/key-uses.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
 import { createAges } from '../roles/ages.ts';
-import { type World, worldOf } from '../roles/world.ts';
-import type { NodeContext, NodeWorkload, Obstacle } from '../workloads/workload.ts';
+import { worldOf } from '../roles/world.ts';
+import type { NodeContext, NodeWorkload } from '../workloads/workload.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
-import { attentionMs, type Passed, placeOf, stateFrom, unexpected } from './every-plan.ts';
-import { createNodeUnits, type NodeUnits, STOP_MS } from './node-units.ts';
+import { attentionMs, type Passed, unexpected } from './every-plan.ts';
+import { createNodeUnits, type NodeUnits } from './node-units.ts';
+import { endWorkload, passWorkload } from './pass.ts';
 import { loadStarted, type Started } from './started.ts';
 
 interface EveryDeps {
@@ -26,13 +28,13 @@ interface EveryDeps {
   readonly nowMs?: () => number;
 }
 
-type Ending = Pick<NodeWorkload, 'stopMs' | 'cleanUp'> & { readonly name: string };
-
 interface EveryController extends Controller {
   /** Stop all of them, the last one first, and start none until `resume`: before a node leaves, or must not take part. */
   stopAll(reason: string): Promise<void>;
   /** Have the workloads move away what others need, before a node leaves. Never fails. */
   leave(signal: AbortSignal): Promise<void>;
+  /** See `NodeWorkload.drain`. @returns what still runs here */
+  drain(signal: AbortSignal): Promise<readonly string[]>;
   /** The node stays after all. */
   resume(): void;
 }
@@ -40,13 +42,10 @@ interface EveryController extends Controller {
 /** How long an ended program may go unnoticed; `NodeWorkload.tend` is called as often. */
 const LOOK_MS = 3_000;
 const SOON_MS = 50;
+/** A machine that is still on this long after the last `drain` takes work again. */
+const DRAIN_MS = 120_000;
 /** Programs with jobs take their time to stop. */
 const PASS_MS = 180_000;
-
-const NO_ADDRESS: Obstacle = {
-  reason: 'this node has no address in the mesh yet',
-  endedBy: 'node-agent status says what the mesh waits for',
-};
 
 /** Runs the workloads of every node. They do not depend on the agent: its end stops nothing. */
 export function createEvery(deps: EveryDeps): EveryController {
@@ -56,6 +55,8 @@ export function createEvery(deps: EveryDeps): EveryController {
   let known: { readonly started: Started; readonly programs: NodeUnits } | undefined;
   let before = '';
   let lastView: View | undefined;
+  let drainedMs = Number.NEGATIVE_INFINITY;
+  const contextNow = () => lastView && contextOf(deps, lastView, () => nowMs() - drainedMs < DRAIN_MS);
   // A pass and an order to stop everything must not meddle with the same units.
   const turns = createTurns();
 
@@ -72,78 +73,23 @@ export function createEvery(deps: EveryDeps): EveryController {
     const { started, programs } = await load();
     for (const name of [...started.workloads()].reverse()) {
       const known = workloads.find((it) => it.name === name);
-      if (!stays(name)) await end(programs, known ?? { name });
+      if (!stays(name)) await endWorkload(programs, deps.paths, known ?? { name });
     }
-  }
-
-  const end = (programs: NodeUnits, { name, stopMs = STOP_MS, cleanUp }: Ending) =>
-    programs.end(name, stopMs, cleanUp?.(deps.paths));
-
-  async function pass(
-    workload: NodeWorkload,
-    world: World | undefined,
-    view: View,
-    signal: AbortSignal,
-  ): Promise<Passed> {
-    const { programs } = await load();
-    const { name } = workload;
-    if (held !== undefined) return { state: 'unwanted', reason: held, endedBy: 'node-agent join ADDRESS' };
-    const { act, ...why } = placeOf(workload, world);
-    if (act === 'end') {
-      await end(programs, workload);
-      return { state: 'unwanted', ...why };
-    }
-    const context = act === 'run' ? contextOf(world, view) : undefined;
-    const wanted = context === undefined ? { ...NO_ADDRESS, ...why } : await workload.units(context);
-    if ('isElsewhere' in wanted) {
-      const { reason, endedBy } = wanted;
-      await end(programs, workload);
-      return { state: 'unwanted', reason, endedBy };
-    }
-    const obstacle = 'reason' in wanted ? wanted : undefined;
-    if (context === undefined || 'reason' in wanted) await programs.look(name);
-    else await programs.bring(workload, wanted, async () => workload.prepare?.(context, signal));
-    const own = programs.of(name);
-    const isUp = own.length > 0 && own.every(({ up }) => up);
-    const tended = context !== undefined && isUp ? await workload.tend?.(context, signal) : [];
-    const { conditions = [], ...state } = stateFrom(name, own, obstacle, nowMs());
-    const isAsked = state.state === 'running' && context !== undefined;
-    const readiness = (isAsked ? await workload.ready?.(context) : undefined) ?? true;
-    return {
-      ...(readiness === true ? state : { state: 'waiting', ...readiness }),
-      conditions: [...conditions, ...(tended ?? [])],
-    };
-  }
-
-  function contextOf(world: World | undefined, view: View): NodeContext | undefined {
-    const address = view.get('mesh')?.address;
-    const settings = view.get('facts')?.settings.settings;
-    if (world === undefined || settings === undefined || address === undefined) return undefined;
-    return {
-      me: world.me,
-      address,
-      settings,
-      selfArgv: deps.selfArgv,
-      paths: deps.paths,
-      view,
-      clusterKey: () => {
-        const key = view.get('clusterKey');
-        return key && keyInForce(key);
-      },
-      ask: deps.ask,
-      keep: deps.keep,
-      signal: deps.units.signal,
-    };
   }
 
   async function passAll(view: View, signal: AbortSignal) {
     await endAllBut((name) => workloads.some((it) => it.name === name));
-    const world = worldOf(view, undefined);
+    const { programs } = await load();
+    const inputs = { programs, paths: deps.paths, world: worldOf(view, undefined), nowMs };
+    const pass = async (workload: NodeWorkload): Promise<Passed> =>
+      held === undefined
+        ? passWorkload(workload, { ...inputs, context: contextNow() }, signal)
+        : { state: 'unwanted', reason: held, endedBy: 'node-agent join ADDRESS' };
     const passed: (Passed & { readonly name: string })[] = [];
     for (const workload of workloads) {
       const { name } = workload;
       // One that fails keeps no other from its turn.
-      const result = await pass(workload, world, view, signal).catch((error: unknown) => {
+      const result = await pass(workload).catch((error: unknown) => {
         if (signal.aborted) throw error;
         return unexpected(name, error);
       });
@@ -181,15 +127,15 @@ export function createEvery(deps: EveryDeps): EveryController {
           restMs: SOON_MS,
         };
       }),
-    async leave(signal) {
-      const context = lastView && contextOf(worldOf(lastView, undefined), lastView);
-      if (context === undefined) return;
-      for (const { name, leave } of workloads) {
-        await leave?.(context, signal).catch((error: unknown) => {
-          deps.log.warning('the node leaves all the same', { workload: name, reason: String(error) });
-        });
-      }
+    async drain(signal) {
+      drainedMs = nowMs();
+      const context = contextNow();
+      if (context === undefined) return [];
+      const running = (await load()).started.workloads();
+      const asked = workloads.filter(({ name }) => running.includes(name));
+      return (await Promise.all(asked.map(({ drain }) => drain?.(context, signal) ?? []))).flat();
     },
+    leave: (signal) => leaveAll(workloads, contextNow(), deps.log, signal),
     stopAll(reason) {
       held = reason;
       return turns.exclusive(() => endAllBut(() => false));
@@ -198,4 +144,41 @@ export function createEvery(deps: EveryDeps): EveryController {
       held = undefined;
     },
   };
+}
+
+function contextOf(deps: EveryDeps, view: View, isDraining: () => boolean): NodeContext | undefined {
+  const me = selfIn(view)?.identity.id;
+  const address = view.get('mesh')?.address;
+  const settings = view.get('facts')?.settings.settings;
+  if (me === undefined || settings === undefined || address === undefined) return undefined;
+  return {
+    me,
+    address,
+    settings,
+    selfArgv: deps.selfArgv,
+    paths: deps.paths,
+    view,
+    isDraining,
+    clusterKey: () => {
+      const key = view.get('clusterKey');
+      return key && keyInForce(key);
+    },
+    ask: deps.ask,
+    keep: deps.keep,
+    signal: deps.units.signal,
+  };
+}
+
+async function leaveAll(
+  workloads: readonly NodeWorkload[],
+  context: NodeContext | undefined,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  if (context === undefined) return;
+  for (const { name, leave } of workloads) {
+    await leave?.(context, signal).catch((error: unknown) => {
+      log.warning('the node leaves all the same', { workload: name, reason: String(error) });
+    });
+  }
 }

@@ -50,6 +50,7 @@ function station(
     joinsChanged: (addresses) => told.push(addresses),
     comeBack: () => told.push('come back'),
     forceLeave: async () => {},
+    drain: async () => ({ running: [], waitSeconds: 0 }),
     leave: async () => ({ done: 'left' }),
     slurm: {} as never,
     accounts: {

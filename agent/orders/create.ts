@@ -43,6 +43,7 @@ interface OperationDeps {
   /** Serf's, with prune. */
   readonly forceLeave: (id: string) => Promise<void>;
   readonly leave: () => Promise<Done>;
+  readonly drain: Operations['drain'];
   readonly recover: (wish: RecoverWish) => Promise<Done>;
   readonly survey: Operations['survey'];
   readonly snapshots: Pick<Operations, 'takeSnapshot' | 'listSnapshots'>;
@@ -88,6 +89,7 @@ export function createOperations(deps: OperationDeps): Operations {
       };
     },
     leave: deps.leave,
+    drain: deps.drain,
     createToken: withQuorum(tokens.create),
     listTokens: withQuorum(tokens.list),
     revokeToken: withQuorum(tokens.revoke),

@@ -17,6 +17,8 @@ export interface Operations extends SlurmOrders, ImageOrders, K3sOrders {
   /** Ask it no more. */
   forgetJoin(address: string): Promise<Done>;
   leave(): Promise<Done>;
+  /** Take no new jobs and pods for a while, before a shutdown. To be repeated until nothing runs. */
+  drain(): Promise<Draining>;
   createToken(wish: TokenWish): Promise<CreatedToken>;
   listTokens(): Promise<readonly TokenView[]>;
   revokeToken(id: string): Promise<Done>;
@@ -39,6 +41,13 @@ export interface Operations extends SlurmOrders, ImageOrders, K3sOrders {
   takeSnapshot(): Promise<SnapshotView>;
   /** Those of this node, oldest first. */
   listSnapshots(): Promise<readonly SnapshotView[]>;
+}
+
+export interface Draining {
+  /** What still runs on this node: `job 17`, `pod lab/web-1`. */
+  readonly running: readonly string[];
+  /** The setting `shutdown.wait`. */
+  readonly waitSeconds: number;
 }
 
 export interface SnapshotView {

@@ -10,7 +10,7 @@ import { createKeep } from '../registry/keep.ts';
 import type { Restored, Role, RoleContext } from '../workloads/workload.ts';
 import { settled, type Time } from './deadline.ts';
 import type { Guard } from './guard.ts';
-import { createReporting } from './reporting.ts';
+import { createReporting, withLag } from './reporting.ts';
 import { createRoleLease, type ServiceAddresses } from './role-lease.ts';
 import { createRoleUnits } from './role-units.ts';
 import type { StateKeeper } from './state-keeper.ts';
@@ -57,7 +57,7 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
     view: deps.view,
     ask: deps.ask,
     keep,
-    report: (report) => tell({ ...report, fence: lease.fence }),
+    report: (report) => tell({ ...withLag(report, deps.keeper?.state()), fence: lease.fence }),
     restored,
     restart: programs.restart,
     signal: units.signal,

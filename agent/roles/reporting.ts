@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { ReplicaState } from '../engine/resources.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { KEYS } from '../records/keys.ts';
 import type { RoleReport } from '../registry/registry.ts';
@@ -14,4 +15,12 @@ export function createReporting(client: Pick<EtcdClient, 'txn'>, role: string) {
     await fencedTxn(client, role, report.fence, [{ kind: 'put', key: KEYS.report(role), value }]);
     last = report;
   };
+}
+
+type Report = Omit<RoleReport, 'fence'>;
+
+/** Add how far the copies of its state are behind. In whole seconds, so that a report rarely changes for it. Pure. */
+export function withLag(report: Report, replica: ReplicaState | undefined): Report {
+  if (replica === undefined) return report;
+  return { ...report, numbers: { ...report.numbers, lag_seconds: Math.floor(replica.lagSeconds) } };
 }

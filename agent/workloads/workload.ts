@@ -113,6 +113,13 @@ export interface NodeWorkload extends Common {
    * its id; absent when it is this one.
    */
   readonly answers?: Readonly<Record<string, (asker?: string, body?: unknown) => Promise<unknown>>>;
+  /**
+   * Before the machine shuts down: take no new work, and move what can move. Called every few seconds until nothing is left.
+   * `tend` takes work again once {@link NodeContext.isDraining} is false.
+   *
+   * @returns what still runs here, for people: `job 17`
+   */
+  drain?(context: NodeContext, signal: AbortSignal): Promise<readonly string[]>;
   /** Before the node leaves its cluster: move away what others need. Whatever it throws, the node leaves. */
   leave?(context: NodeContext, signal: AbortSignal): Promise<void>;
   /**
@@ -154,6 +161,8 @@ export interface NodeContext {
   readonly paths: Paths;
   /** All that the agent knows, as of this pass. */
   readonly view: Pick<View, 'get'>;
+  /** The machine is about to shut down. */
+  isDraining(): boolean;
   /** The one in force; absent on a node that has none yet. */
   clusterKey(): Buffer | undefined;
   readonly ask: Ask;

@@ -14,7 +14,8 @@ interface NameFlag {
 }
 
 /** systemd ends its units in an orderly way; the agent alone may take twenty seconds. */
-const STOP_SECONDS = 60;
+/** A minute more than a node waits for its jobs, unless `shutdown.wait` is set. */
+const STOP_SECONDS = 180;
 
 export const registerCluster: Register = (program, context) => {
   const family = program

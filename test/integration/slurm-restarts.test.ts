@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
-import { type Accepted, eachRanOnce, submit } from '../cluster/slurm/ledger.ts';
+import { type Accepted, drained, eachRanOnce, queueOn, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 
 const LONG = { timeoutMs: 300_000 };
+const SOON = { deadlineMs: 120_000, everyMs: 1_000 };
 
 test('each job runs once while all machines and agents restart in turn', {
   skip: depth('restarts of all machines under load', 8),
@@ -29,15 +30,20 @@ test('each job runs once while all machines and agents restart in turn', {
     for (const [index, machine] of machines.entries()) {
       const from = machines[(index + 1) % machines.length];
       assert.ok(from);
+      const options = [`--nodelist=${machine.name}`];
+      await drained(from);
+      accepted.push(
+        ...(await submit(from, { prefix: `long${index}x`, count: 1, seconds: 15, options })).accepted,
+      );
+      await eventuallyHolds('it runs', async () => assert.match(`${await queueOn(from)}`, /RUNNING/), SOON);
       await underLoad(`restart${index}x`, from, async () => {
-        const reason = ['--reason', 'restart', '--wait'];
-        await from.must(['node-agent', 'slurm', 'drain', machine.name, ...reason], LONG);
+        // Nobody drains or resumes it.
         await machine.restart();
-        // An agent that has just started, and holds the controller, refuses orders for a few seconds.
+        const state = ['sinfo', '--noheader', `--nodes=${machine.name}`, '--format=%T'];
         await eventuallyHolds(
-          `${machine.name} is resumed`,
-          () => from.must(['node-agent', 'slurm', 'resume', machine.name]),
-          { deadlineMs: 60_000, everyMs: 2_000 },
+          `${machine.name} takes jobs again`,
+          async () => assert.match(await from.must(state), /^(idle|mixed|allocated)$/m),
+          SOON,
         );
       });
     }

@@ -69,6 +69,8 @@ describe('SLURM on unconfigured machines', () => {
       const { accepted, refusals } = await burst;
       t.diagnostic(`${refusals.length} lines of refusals: ${refusals.slice(0, 4).join('; ')}`);
       assert.equal(accepted.length, 20);
+      const pauses = accepted.map(({ atMs }, index) => atMs - (accepted[index - 1]?.atMs ?? atMs));
+      t.diagnostic(`the longest pause between two submissions: ${Math.max(...pauses)} ms`);
       await allEnded();
       await eachOnce(accepted);
     }));

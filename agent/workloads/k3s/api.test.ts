@@ -25,7 +25,7 @@ test('the holder of the API adds servers, sets labels, and counts servers that h
     nodes: async () =>
       // Delta has failed, by gossip.
       [0, 3].map((at) => ({
-        ...{ name: NAMES[at] ?? '', id: IDS[at], isReady: at === 0, isLeaving: false },
+        ...{ name: NAMES[at] ?? '', id: IDS[at], isReady: at === 0, isCordoned: false, isLeaving: false },
         labels: { 'node-role.kubernetes.io/control-plane': 'true' },
       })),
     pods: async () => [],

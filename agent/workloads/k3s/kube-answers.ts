@@ -11,7 +11,9 @@ export interface KubeNode {
   readonly id: string | undefined;
   readonly labels: Labels;
   readonly isReady: boolean;
-  /** It was to leave the cluster, and gets no new pods: see `evacuate`. */
+  /** It gets no new pods. */
+  readonly isCordoned: boolean;
+  /** It was cordoned for a leave or a shutdown: see `evacuate`. */
   readonly isLeaving: boolean;
 }
 
@@ -58,6 +60,7 @@ export function nodesIn(text: string): readonly KubeNode[] {
     labels,
     // `Ready,SchedulingDisabled` while it is drained.
     isReady: status.split(',').includes('Ready'),
+    isCordoned: status.includes('SchedulingDisabled'),
     isLeaving: labels[LEAVING_LABEL] !== undefined,
   }));
 }
@@ -89,8 +92,9 @@ export function movablePods(text: string) {
     .map(({ metadata }) => metadata)
     .filter(({ annotations }) => annotations['kubernetes.io/config.mirror'] === undefined)
     .filter(({ ownerReferences }) => !ownerReferences.some(({ kind }) => kind === 'DaemonSet'))
-    .map(({ name, namespace, deletionTimestamp }) => ({
+    .map(({ name, namespace, deletionTimestamp, ownerReferences }) => ({
       ...{ name, namespace },
+      hasOwner: ownerReferences.length > 0,
       isEnding: deletionTimestamp !== undefined,
     }));
 }

@@ -22,9 +22,16 @@ test("Kubernetes' nodes are read from its table, each with its node id and state
     row('n3', 'NotReady'),
   ];
   assert.deepEqual(nodesIn(JSON.stringify({ kind: 'Table', columnDefinitions, rows })), [
-    { name: 'n1', id: 'a', labels: { 'clusteros.io/id': 'a' }, isReady: true, isLeaving: false },
-    { name: 'n2', id: undefined, labels: {}, isReady: true, isLeaving: false },
-    { name: 'n3', id: undefined, labels: {}, isReady: false, isLeaving: false },
+    {
+      name: 'n1',
+      id: 'a',
+      labels: { 'clusteros.io/id': 'a' },
+      isReady: true,
+      isCordoned: false,
+      isLeaving: false,
+    },
+    { name: 'n2', id: undefined, labels: {}, isReady: true, isCordoned: true, isLeaving: false },
+    { name: 'n3', id: undefined, labels: {}, isReady: false, isCordoned: false, isLeaving: false },
   ]);
   assert.deepEqual(nodesIn(JSON.stringify({ columnDefinitions, rows: null })), []);
   assert.throws(() => nodesIn('<html>'), { code: 'k3s.no-answer' });
@@ -39,8 +46,8 @@ test('pods of a DaemonSet and of files stay on a node that leaves', () => {
     pod('old', { deletionTimestamp: '2026-12-20T15:00:00Z' }),
   ];
   assert.deepEqual(movablePods(JSON.stringify({ kind: 'PartialObjectMetadataList', items })), [
-    { name: 'web', namespace: 'lab', isEnding: false },
-    { name: 'old', namespace: 'lab', isEnding: true },
+    { name: 'web', namespace: 'lab', hasOwner: true, isEnding: false },
+    { name: 'old', namespace: 'lab', hasOwner: false, isEnding: true },
   ]);
   assert.throws(() => movablePods('{}'), { code: 'k3s.no-answer' });
 });

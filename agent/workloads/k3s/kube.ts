@@ -1,8 +1,6 @@
-import * as path from 'node:path';
 import * as z from 'zod';
 import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
-import { files, httpsJson } from '../../host.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
 import {
   firstFault,
@@ -15,6 +13,7 @@ import {
   podsIn,
   rowsIn,
 } from './kube-answers.ts';
+import { connectionTo } from './kube-connection.ts';
 
 /** The API of the server on this node, as its administrator. */
 export interface Kube {
@@ -34,10 +33,11 @@ export interface Kube {
    * Give a node no new pods, and ask its pods to move: those of a DaemonSet stay, and so do those that a
    * PodDisruptionBudget still needs there. To be repeated.
    *
-   * @returns how many have not gone yet
+   * @param how `returns`: pods without a controller stay too, since nothing would create them again
+   * @returns `NAMESPACE/NAME` of those that have not gone yet
    * @throws AgentError `k3s.no-answer`
    */
-  evacuate(name: string): Promise<number>;
+  evacuate(node: KubeNode, how: { readonly returns: boolean }): Promise<readonly string[]>;
   /** A node that was to leave takes pods again. @throws AgentError `k3s.no-answer` */
   welcome(name: string): Promise<void>;
   /** Null removes a label; a node that has gone is fine. @throws AgentError `k3s.no-answer` */
@@ -61,9 +61,6 @@ const OF_USERS = [
 ];
 const NOT_BUILT_IN = 'metadata.namespace!=kube-system,metadata.name!=kube-root-ca.crt';
 
-const LIMIT = 16 * 1024;
-const ANSWER = { timeoutMs: 5_000, maxBytes: 32 * 1024 * 1024 };
-const CONNECT_MS = 3_000;
 /** Columns and labels in place of whole objects, each of which has tens of KiB; see "Receiving resources as Tables". */
 const AS_TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
@@ -73,36 +70,7 @@ const nodeSchema = z.object({
 
 /** @param data folder of k3s: its certificates are there once it has started */
 export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`): Kube {
-  /** Until a request fails: the certificates change with the cluster, and once a year. */
-  let open: httpsJson.Origin | undefined;
-
-  async function ask(method: httpsJson.Message['method'], resource: string, headers = {}, body?: unknown) {
-    open ??= await connect();
-    try {
-      const answer = await open.ask({ method, body }, resource, { ...ANSWER, headers });
-      if (answer.status === 401) open = undefined;
-      return answer;
-    } catch (error) {
-      open = undefined;
-      if (error instanceof httpsJson.HttpsFailure) throw noAnswer(error.message, error);
-      throw error;
-    }
-  }
-
-  async function read(name: string): Promise<string> {
-    const found = await files.readLimited(path.join(data, 'server', 'tls', name), LIMIT);
-    if (found === undefined) throw noAnswer('it has not made its certificates yet');
-    return found.bytes.toString('utf8');
-  }
-
-  async function connect(): Promise<httpsJson.Origin> {
-    const [ca, certificate, key] = await Promise.all([
-      read('server-ca.crt'),
-      read('client-admin.crt'),
-      read('client-admin.key'),
-    ]);
-    return httpsJson.openOrigin(api, { tls: { ca, certificate, key }, connectMs: CONNECT_MS });
-  }
+  const { ask, read } = connectionTo(data, api);
 
   async function list(resource: string, form = AS_TABLE): Promise<string> {
     const { status, text } = await ask('GET', resource, form);
@@ -152,17 +120,26 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       const { status } = await ask('DELETE', `/api/v1/nodes/${encodeURIComponent(name)}`);
       if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
     },
-    async evacuate(name) {
-      await change(name, { metadata: { labels: { [LEAVING_LABEL]: 'yes' } }, spec: { unschedulable: true } });
-      const query = new URLSearchParams({ fieldSelector: `spec.nodeName=${name}` });
-      const pods = movablePods(await list(`/api/v1/pods?${query}`, AS_METADATA));
+    async evacuate({ name, isCordoned }, { returns }) {
+      // Without the label, the cordon of an operator outlasts `welcome`.
+      if (!isCordoned)
+        await change(name, {
+          metadata: { labels: { [LEAVING_LABEL]: 'yes' } },
+          spec: { unschedulable: true },
+        });
+      const query = new URLSearchParams({
+        fieldSelector: `spec.nodeName=${name},status.phase!=Succeeded,status.phase!=Failed`,
+      });
+      const pods = movablePods(await list(`/api/v1/pods?${query}`, AS_METADATA)).filter(
+        ({ hasOwner }) => hasOwner || !returns,
+      );
       for (const { name: pod, namespace, isEnding } of pods) {
         const metadata = { name: pod, namespace };
         const wish = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
         // 429: not yet, by a PodDisruptionBudget.
         if (!isEnding) await ask('POST', `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, {}, wish);
       }
-      return pods.length;
+      return pods.map((pod) => `${pod.namespace}/${pod.name}`);
     },
     welcome: (name) =>
       change(name, { metadata: { labels: { [LEAVING_LABEL]: null } }, spec: { unschedulable: null } }),

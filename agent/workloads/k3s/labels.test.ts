@@ -29,7 +29,7 @@ test('only nodes whose labels differ from the registry are written, by their nod
   const written: [string, LabelChanges][] = [];
   const kube = { label: async (name: string, changes: LabelChanges) => void written.push([name, changes]) };
   const node = (name: string, id: string | undefined, labels = {}) => ({
-    ...{ name, id, labels, isReady: true, isLeaving: false },
+    ...{ name, id, labels, isReady: true, isCordoned: false, isLeaving: false },
   });
   const card = { signed: {} as never, registeredAt: '' };
   await followLabels(

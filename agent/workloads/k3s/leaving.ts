@@ -1,46 +1,77 @@
 import * as z from 'zod';
+import type { FoundCondition } from '../../engine/controller.ts';
 import { clock } from '../../host.ts';
 import type { NodeContext } from '../workload.ts';
 import { askServers } from './ask-servers.ts';
 import type { Kube } from './kube.ts';
 
-/** Kinds of questions to servers: a node leaves, or is back. */
-export const [LEAVE, RETURN] = ['kubernetes-leave', 'kubernetes-return'];
+/** Kinds of questions to servers: a node leaves, shuts down, or is back. */
+export const [LEAVE, SHUTDOWN, RETURN] = ['kubernetes-leave', 'kubernetes-shutdown', 'kubernetes-return'];
 
-const answerSchema = z.object({ left: z.int().min(0) });
+/** `NAMESPACE/NAME` of the pods that are still on the node. */
+const answerSchema = z.object({ pods: z.array(z.string()).readonly() });
 
 /** Pods with a PodDisruptionBudget may need others first. What is still there then, ends with the node. */
 const LIMIT_MS = 120_000;
 const AGAIN_MS = 2_000;
 
 /** What a server answers. @param id of the node that asks */
-export async function answerLeaving(kube: Kube, id: string, kind: string): Promise<unknown> {
+export async function answerLeaving(
+  kube: Kube,
+  id: string,
+  kind: string,
+): Promise<z.infer<typeof answerSchema>> {
   const node = (await kube.nodes()).find((each) => each.id === id);
-  if (node === undefined) return { left: 0 };
-  if (kind === LEAVE) return { left: await kube.evacuate(node.name) };
+  if (node === undefined) return { pods: [] };
+  if (kind !== RETURN) return { pods: await kube.evacuate(node, { returns: kind === SHUTDOWN }) };
   if (node.isLeaving) await kube.welcome(node.name);
-  return { left: 0 };
+  return { pods: [] };
 }
 
-/** Before this node leaves its cluster: its pods move to others. */
-export async function movePodsAway(context: NodeContext, signal: AbortSignal): Promise<void> {
-  const untilMs = clock.monotonicMs() + LIMIT_MS;
-  while (!signal.aborted && clock.monotonicMs() < untilMs) {
-    const { left = 0 } = (await askServers(context, LEAVE, answerSchema)) ?? {};
-    if (left === 0) return;
-    await clock.pause(AGAIN_MS, signal);
-  }
-}
+/** Moves the pods of this node to others, and takes pods again when the node is back or has stayed. */
+export function createEvacuation() {
+  /** Kubernetes may keep pods from this node, also since before this agent started. */
+  let mayBeCordoned = true;
+  /** Set while the node leaves. */
+  let awaited: readonly string[] | undefined;
 
-/** A node whose leave failed takes pods again: it tells a server once after each start of k3s. */
-export function createComeback() {
-  let isTold = false;
+  const evacuate = async (context: NodeContext, kind: string): Promise<readonly string[]> => {
+    const { pods = [] } = (await askServers(context, kind, answerSchema)) ?? {};
+    mayBeCordoned = true;
+    return pods;
+  };
+
   return {
+    /** k3s starts. */
     begin(): void {
-      isTold = false;
+      [mayBeCordoned, awaited] = [true, undefined];
     },
-    async tell(context: NodeContext): Promise<void> {
-      if (!isTold) isTold = (await askServers(context, RETURN, answerSchema)) !== undefined;
+    drain: async (context: NodeContext) => (await evacuate(context, SHUTDOWN)).map((pod) => `pod ${pod}`),
+    async leave(context: NodeContext, signal: AbortSignal): Promise<void> {
+      const untilMs = clock.monotonicMs() + LIMIT_MS;
+      awaited = [];
+      while (!signal.aborted && clock.monotonicMs() < untilMs) {
+        awaited = await evacuate(context, LEAVE);
+        if (awaited.length === 0) return;
+        await clock.pause(AGAIN_MS, signal);
+      }
     },
+    async tend(context: NodeContext): Promise<readonly FoundCondition[]> {
+      if (awaited !== undefined) return awaited.length === 0 ? [] : [moving(awaited)];
+      if (mayBeCordoned && !context.isDraining()) {
+        mayBeCordoned = (await askServers(context, RETURN, answerSchema)) === undefined;
+      }
+      return [];
+    },
+  };
+}
+
+function moving(pods: readonly string[]): FoundCondition {
+  return {
+    code: 'k3s.draining',
+    state: 'waiting',
+    summary: 'waiting for pods to move to other nodes before this node leaves',
+    evidence: pods.slice(0, 10).join(', '),
+    endedBy: 'two minutes at most; kubectl get poddisruptionbudgets --all-namespaces shows what holds them',
   };
 }

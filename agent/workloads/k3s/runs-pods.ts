@@ -1,26 +1,26 @@
 import type { NodeWorkload } from '../workload.ts';
 import { cleanUpUnit } from './config.ts';
-import { createComeback, movePodsAway } from './leaving.ts';
+import { createEvacuation } from './leaving.ts';
 import { type Membership, placesIn, writeConfig } from './membership.ts';
 import { routeServices } from './route.ts';
 
-type Shared = Required<Pick<NodeWorkload, 'prepare' | 'tend' | 'leave' | 'cleanUp' | 'stopMs'>>;
+type Shared = Required<Pick<NodeWorkload, 'prepare' | 'tend' | 'drain' | 'leave' | 'cleanUp' | 'stopMs'>>;
 
 /** What every node with pods does, server or not. @param own its membership, once its units are known */
 export function runsPods(own: () => Membership | undefined): Shared {
-  const comeback = createComeback();
+  const evacuation = createEvacuation();
   return {
     async prepare(context) {
-      comeback.begin();
+      evacuation.begin();
       const membership = own();
       if (membership !== undefined) await writeConfig(context, membership);
     },
     async tend(context, signal) {
       await routeServices(context.settings.mesh.interface, signal);
-      await comeback.tell(context);
-      return [];
+      return evacuation.tend(context);
     },
-    leave: movePodsAway,
+    drain: evacuation.drain,
+    leave: evacuation.leave,
     cleanUp: (paths, forget) => cleanUpUnit(placesIn(paths), forget),
     stopMs: 30_000,
   };

@@ -89,7 +89,14 @@ test('whatever fails and returns, a majority of the servers is never given up', 
 });
 
 test('a node of Kubernetes goes when no member is it any more', () => {
-  const node = (name: string, id?: string) => ({ name, id, labels: {}, isReady: true, isLeaving: false });
+  const node = (name: string, id?: string) => ({
+    name,
+    id,
+    labels: {},
+    isReady: true,
+    isCordoned: false,
+    isLeaving: false,
+  });
   const nodes = [
     node('n1', 'a'),
     node('old', 'b'),

@@ -6,7 +6,7 @@ import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
 import { ACCESS, ACCESS_SECONDS } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
 import { createKube, type Kube } from './kube.ts';
-import { answerLeaving, LEAVE, RETURN } from './leaving.ts';
+import { answerLeaving, LEAVE, RETURN, SHUTDOWN } from './leaving.ts';
 import {
   JOIN,
   keepMembership,
@@ -137,7 +137,9 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
         if (own === undefined || kube === undefined) return {};
         return (await kube.grant(ACCESS_SECONDS).catch((error) => expected(error, 'k3s.'))) ?? {};
       },
-      ...Object.fromEntries([LEAVE, RETURN].map((kind) => [kind, (asker = self) => moved(asker, kind)])),
+      ...Object.fromEntries(
+        [LEAVE, RETURN, SHUTDOWN].map((kind) => [kind, (asker = self) => moved(asker, kind)]),
+      ),
     },
   };
 }

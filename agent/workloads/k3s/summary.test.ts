@@ -19,7 +19,7 @@ const TABLE = {
 };
 const SERVER = { 'node-role.kubernetes.io/control-plane': 'true' };
 const node = (name: string, isReady: boolean, labels = {}) => ({
-  ...{ name, id: name, labels, isReady, isLeaving: false },
+  ...{ name, id: name, labels, isReady, isCordoned: false, isLeaving: false },
 });
 
 test('what does not run is in the summary with its reason, and in the numbers', () => {

@@ -28,7 +28,15 @@ export const pageDocument = z.object({
     }),
   ),
   roles: list(
-    z.object({ role: text, holder: words, address: words, since: words, reason: words, summary: words }),
+    z.object({
+      role: text,
+      holder: words,
+      address: words,
+      since: words,
+      reason: words,
+      summary: words,
+      numbers: maybe(z.object({ lag_seconds: z.number() })),
+    }),
   ),
   conditions: list(z.object({ summary: text, endedBy: words, since: words })),
 });

@@ -40,11 +40,12 @@ ${section(
 ${section(
   'Roles',
   (it.roles ?? []).map(
-    ({ role, holder, address, since, reason, summary }) =>
+    ({ role, holder, address, since, reason, summary, numbers }) =>
       `<tr><td>${html(role)}</td><td>${html(summary)}</td><td>${holder === undefined ? mark('nobody', false) : html(holder)}` +
-      `</td><td>${html(address)}</td><td>${html(holder === undefined ? reason : since)}</td></tr>`,
+      `</td><td>${html(address)}</td><td>${html(holder === undefined ? reason : since)}</td>` +
+      `<td>${html(numbers && `${numbers.lag_seconds} s`)}</td></tr>`,
   ),
-  ['role', 'work', 'holder', 'address', 'since'],
+  ['role', 'work', 'holder', 'address', 'since', 'replication lag'],
 )}
 <footer>${html(at.toISOString())}</footer>
 </body>

@@ -86,10 +86,10 @@ export function renderSlurmConf(it: ConfigInputs): string {
     'MailProg=/bin/true',
     ...(it.firstJob === undefined ? [] : [`FirstJobId=${it.firstJob}`]),
     ...it.extra,
-    `PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=${state}`,
+    `PartitionName=all Nodes=ALL Default=YES State=${state}`,
     ...Object.entries(it.partitions).flatMap(([name, label]) => [
       `NodeSet=${name} Feature=${label}`,
-      `PartitionName=${name} Nodes=${name} MaxTime=INFINITE State=${state}`,
+      `PartitionName=${name} Nodes=${name} State=${state}`,
     ]),
   ];
   return `${lines.join('\n')}\n`;

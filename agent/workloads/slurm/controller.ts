@@ -5,9 +5,10 @@ import type { Role, RoleContext } from '../workload.ts';
 import { answers } from './answers.ts';
 import { configFile, STATE, slurm, stateFolder } from './commands.ts';
 import { PORTS } from './config.ts';
-import { removeDeparted } from './departed.ts';
+import { type Ask, removeDeparted } from './departed.ts';
 import { createKeyPause } from './key-pause.ts';
 import { CONTROLLER, CONTROLLER_ADDRESS } from './node.ts';
+import { listLeft, type Unasked } from './recovery/left-behind.ts';
 import { recover } from './recovery/recover.ts';
 import {
   type Crash,
@@ -44,6 +45,7 @@ export function createSlurmController(): Role {
   let strays = createStrays();
   /** After a crash, until the queue is right: the state that it began with. */
   let crash: Crash | undefined;
+  let unasked: Unasked | undefined;
   /** Default memory of a job, as last configured in this slurmctld. */
   let share: number | undefined;
   const configuration = createConfiguration(stateFolder);
@@ -60,18 +62,13 @@ export function createSlurmController(): Role {
     const jobs = await ask('squeue', '--all', '--noheader', '--format=%T');
     if (seen === undefined || jobs === undefined) return;
     const nodes = nodesIn(seen);
-    await context.report(summaryOf(nodes, jobs));
+    const version = /^SLURM_VERSION\s*=\s*(\S+)/m.exec(shown ?? '')?.[1] ?? 'of an unknown version';
+    await context.report(summaryOf(nodes, jobs, version));
     await configuration.followLabels(
       context,
       nodes.map(({ name, features }) => `${name} ${features}`).join(),
     );
-    const registry = context.view.get('registry');
-    const ownCard = ownCardOf(context.view);
-    // A registry without this node is not whole.
-    if (registry !== undefined && ownCard !== undefined && ownCard.name in registry.names) {
-      const called = new Map(allCardsOf(context.view).map(({ meshAddress, name }) => [meshAddress, name]));
-      await removeDeparted(ask, nodes, new Set(Object.keys(registry.names)), called);
-    }
+    await followRegistry(context, ask, nodes);
     const memory = memoryPerProcessor(nodes);
     if (memory === undefined || memory === share) return;
     configuration.setMemory(memory);
@@ -82,6 +79,7 @@ export function createSlurmController(): Role {
   const lookAll = async (context: RoleContext, signal: AbortSignal): Promise<void> => {
     await configuration.follow(context);
     await look(context, signal);
+    unasked &&= await listLeft(context, stateFolder(context), unasked);
     await keepEndedShort(stateFolder(context), () => context.signal(`role-${CONTROLLER}`, 'SIGUSR2'));
   };
 
@@ -101,7 +99,7 @@ export function createSlurmController(): Role {
     isUsed: (paths) => hadJobs(stateFolder({ paths })),
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
-      share = undefined;
+      [share, unasked] = [undefined, undefined];
       strays = createStrays();
       // A recovery that was interrupted is not over, even if its holder then stopped in order.
       const crashed = context.restored.kind === 'crash' || (await isLeftToRecover(stateFolder(context)));
@@ -123,7 +121,7 @@ export function createSlurmController(): Role {
     async tend(context, signal) {
       pause.begin(signal);
       if (crash !== undefined) {
-        await recover({ context, stateFolder: stateFolder(context), crash, strays }, signal);
+        unasked = await recover({ context, stateFolder: stateFolder(context), crash, strays }, signal);
         await configuration.write(context, { closed: false, firstJob: nextJob });
         crash = undefined;
       }
@@ -141,6 +139,20 @@ export function createSlurmController(): Role {
     startMs: 60_000,
     stopMs: 10_000,
   };
+}
+
+async function followRegistry(
+  context: RoleContext,
+  ask: Ask,
+  nodes: ReturnType<typeof nodesIn>,
+): Promise<void> {
+  const registry = context.view.get('registry');
+  const ownCard = ownCardOf(context.view);
+  // A registry without this node is not whole.
+  if (registry !== undefined && ownCard !== undefined && ownCard.name in registry.names) {
+    const called = new Map(allCardsOf(context.view).map(({ meshAddress, name }) => [meshAddress, name]));
+    await removeDeparted(ask, nodes, new Set(Object.keys(registry.names)), called);
+  }
 }
 
 /** Without it slurmctld ends at once, and a machine that has just started may still be starting munged. */

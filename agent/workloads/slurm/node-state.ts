@@ -1,4 +1,5 @@
 import { changedLabels } from '../../config/labels.ts';
+import { ownCardOf } from '../../discovery/own-card.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { isFullDisk } from '../room.ts';
 import type { NodeContext } from '../workload.ts';
@@ -6,7 +7,10 @@ import type { NodeContext } from '../workload.ts';
 /** Of a node that left: it takes jobs again when it comes back. */
 export const LEFT = 'left the cluster';
 
-/** What `scontrol --oneliner show node` says of one. */
+/** Of a node that was drained for a shutdown: it takes jobs again after the next boot. */
+export const SHUTS_DOWN = 'shutdown or reboot';
+
+/** The output of `scontrol --oneliner show node`. */
 export interface NodeState {
   /** `IDLE+DRAIN`, `DOWN`, ...; without the mark of how it was registered. */
   readonly flags: readonly string[];
@@ -37,7 +41,7 @@ export function stateOf(shown: string): NodeState {
 /** What keeps jobs from this node. Pure. */
 export function troubleWith(name: string, { flags, reason }: NodeState): readonly FoundCondition[] {
   const state = ['DOWN', 'DRAIN', 'INVALID_REG'].find((flag) => flags.includes(flag));
-  if (state === undefined) return [];
+  if (state === undefined || (reason?.startsWith(SHUTS_DOWN) && !flags.includes('INVALID_REG'))) return [];
   const mend = flags.includes('INVALID_REG')
     ? 'restore what is missing; or, to continue without it'
     : 'repair what the reason names, then';
@@ -68,12 +72,24 @@ export function isWholeAgain({ flags, reason = '' }: NodeState, room: true | str
   return isDrained && room === true && (/^(gres\/gpu count|Low) /.test(reason) || isFullDisk(reason));
 }
 
-/** Labels as features, so that `--constraint=disk=ssd` and `--constraint=gpu` find this node. Pure. */
-export function featuresOf({ view, me }: Pick<NodeContext, 'view' | 'me'>): string {
+/** Labels as features, so that `--constraint=disk=ssd` and `--constraint=gpu` find this node; its image and processor too. Pure. */
+export function featuresOf(
+  { view, me }: Pick<NodeContext, 'view' | 'me'>,
+  { model }: { readonly model: string },
+): string {
   const settings = view.get('facts')?.settings.settings;
   const labels = changedLabels(settings?.labels ?? {}, view.get('registry')?.labels?.[me]);
   const words = Object.entries(labels).flatMap(([key, value]) =>
     value === '' ? [key] : [key, `${key}=${value}`],
   );
-  return ['clusteros', ...words].join(',');
+  const facts = Object.entries({ image: ownCardOf(view)?.versions?.image ?? '', cpu: model })
+    .filter(([key, value]) => value !== '' && !(key in labels))
+    .map(([key, value]) => `${key}=${featureWord(value)}`);
+  return ['clusteros', ...words, ...facts].join(',');
+}
+
+/** `Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz` is `intel-xeon-e5-2680-v4`: brackets and blanks have a meaning in constraints. */
+function featureWord(name: string): string {
+  const plain = name.toLowerCase().replace(/\((r|tm)\)|@.*|\b(cpu|processor|\d+-core)\b/g, ' ');
+  return plain.match(/[a-z0-9.]+/g)?.join('-') ?? 'unknown';
 }

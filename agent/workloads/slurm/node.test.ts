@@ -50,7 +50,12 @@ async function wanted(node: NodeWorkload, fence: string | undefined): Promise<st
   };
   const view = { get: (name: string) => seen[name] };
   return JSON.stringify(
-    await node.units({ me: 'a', view, settings: DEFAULT_SETTINGS } as unknown as NodeContext),
+    await node.units({
+      me: 'a',
+      view,
+      paths: { state: '' },
+      settings: DEFAULT_SETTINGS,
+    } as unknown as NodeContext),
   );
 }
 

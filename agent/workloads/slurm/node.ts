@@ -1,19 +1,20 @@
 import * as path from 'node:path';
 import { sharesHomes } from '../../config/home.ts';
+import type { Port } from '../../config/ports.ts';
 import { ownCardOf } from '../../discovery/own-card.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { clock, files } from '../../host.ts';
 import { serviceAddress } from '../../mesh/address.ts';
-import { hasRoom } from '../room.ts';
-import type { NodeContext, NodeWorkload } from '../workload.ts';
+import type { NodeContext, NodeUnit, NodeWorkload, Obstacle } from '../workload.ts';
 import { configFolder, slurm, stateFolder } from './commands.ts';
-import { GPUS_FILE, NODE_SPOOL, PORTS } from './config.ts';
+import { GPUS_FILE, PORTS } from './config.ts';
 import { type Ask, forgetNode } from './departed.ts';
 import { findHardware } from './hardware/find-hardware.ts';
 import { renderGpus } from './hardware/gpus.ts';
-import { hasGrown, NOT_LOOKED_AT, registrationOf } from './hardware/hardware.ts';
+import { type Hardware, hasGrown, NOT_LOOKED_AT, registrationOf } from './hardware/hardware.ts';
 import { createJobsHere, JOBS_HERE } from './jobs-here.ts';
-import { featuresOf, isWholeAgain, LEFT, stateOf, troubleWith, wasSilent } from './node-state.ts';
+import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
+import { drainNode, followNode } from './node-updates.ts';
 import { LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
 
 export const CONTROLLER = 'slurm-controller';
@@ -24,6 +25,13 @@ const SETTLED_MS = 25_000;
 const LOOK_MS = 15_000;
 /** It reports itself when it starts, and starts again in place for each report. */
 const REPORTS_APART_MS = 30_000;
+
+const NODE_PORTS: readonly Port[] = [
+  { port: PORTS.node, protocol: 'tcp', audience: 'mesh', summary: 'jobs (slurmd)' },
+  { port: PORTS.srun, protocol: 'tcp', audience: 'mesh', summary: 'output of jobs (srun)' },
+  // Programs of MPI listen where the kernel lets them: ip_local_port_range in ip(7).
+  { port: PORTS.jobs, protocol: 'tcp', audience: 'mesh', summary: 'processes of jobs' },
+];
 
 /**
  * Runs jobs on every node: slurmd, which gets its configuration from the controller and reports the hardware of this
@@ -49,56 +57,19 @@ export function createSlurmNode(
     name: 'slurm-node',
     placement: 'every',
     program: '/usr/sbin/slurmd',
-    ports: () => [
-      { port: PORTS.node, protocol: 'tcp', audience: 'mesh', summary: 'jobs (slurmd)' },
-      { port: PORTS.srun, protocol: 'tcp', audience: 'mesh', summary: 'output of jobs (srun)' },
-      // Programs of MPI listen where the kernel lets them: ip_local_port_range in ip(7).
-      { port: PORTS.jobs, protocol: 'tcp', audience: 'mesh', summary: 'processes of jobs' },
-    ],
+    ports: () => NODE_PORTS,
     async units(context) {
-      const name = ownCardOf(context.view)?.name;
-      const range = context.view.get('facts')?.settings.settings?.mesh.range;
-      if (context.view.get('workloads')?.find((it) => it.name === 'munge')?.state !== 'running') {
-        return { reason: 'munge does not run yet', endedBy: 'node-agent status says what munge waits for' };
-      }
-      // Jobs begin in their home directories.
-      const home = context.view.get('workloads')?.find((it) => it.name === 'home');
-      if (sharesHomes(context.settings.workloads.home) && home !== undefined && home.state !== 'running') {
-        return { reason: 'the shared home directories are not here yet', endedBy: 'what home waits for' };
-      }
-      const holder = holderOf(context);
-      if (name === undefined || range === undefined || holder === undefined) {
-        return {
-          reason: `no node holds ${CONTROLLER}`,
-          endedBy: 'a node takes it: node-agent status says why not',
-        };
-      }
-      // slurmd asks once, and then rests for ten seconds.
-      if (context.view.get('registry')?.reports?.[CONTROLLER]?.fence !== holder.fence) {
-        return { reason: `${CONTROLLER} is still starting`, endedBy: 'a few seconds' };
-      }
+      leftIn = stateFolder(context);
+      const obstacle = obstacleOf(context);
+      if (obstacle !== undefined) return obstacle;
       if (nowMs() - hardware.atMs >= LOOK_MS) hardware = { atMs: nowMs(), ...(await find()) };
-      const address = serviceAddress(range, CONTROLLER_ADDRESS);
-      return [
-        {
-          name: 'node-slurm',
-          argv: [
-            '/usr/sbin/slurmd',
-            '-D',
-            '-Z',
-            '-N',
-            name,
-            '--conf-server',
-            `${address}:${PORTS.controller}`,
-          ],
-          environment: { SLURMD_CONF: `Feature=${featuresOf(context)}${registrationOf(hardware)}` },
-          configDigest: [name, ...hardware.gpus.files].join(),
-        },
-      ];
+      return [slurmdUnit(context, hardware)];
     },
+    drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
-      [LEFT_BEHIND]: async (_asker, asked) => (leftIn === undefined ? [] : leftHere(leftIn, asked)),
+      // An answer that is no list has the controller ask again later.
+      [LEFT_BEHIND]: async (_asker, asked) => (leftIn === undefined ? {} : leftHere(leftIn, asked)),
     },
     async prepare({ paths }) {
       const folder = configFolder(paths);
@@ -108,7 +79,6 @@ export function createSlurmNode(
       reportedMs = nowMs();
     },
     async tend(context, signal) {
-      leftIn = stateFolder(context);
       await jobs.watch();
       const name = ownCardOf(context.view)?.name ?? '';
       const fence = holderOf(context)?.fence;
@@ -144,31 +114,52 @@ export function createSlurmNode(
         await report();
         return looked.found;
       }
-      const isDrained = state.flags.includes('DRAIN');
-      const room = await hasRoom(path.dirname(NODE_SPOOL), isDrained);
-      // Every job that SLURM sent here would fail.
-      if (room !== true && !isDrained) {
-        await ask('scontrol', 'update', `nodename=${name}`, 'state=drain', `reason=${room}`);
-      }
-      const isBack = isNew && isDrained && state.reason === LEFT;
-      if (isBack || isWholeAgain(state, room)) {
-        await ask('scontrol', 'update', `nodename=${name}`, 'state=resume');
-      }
+      await followNode(ask, { name, state, isNew, context, features: featuresOf(context, hardware) });
       isNew = false;
-      const features = featuresOf(context);
-      if (state.features !== features) {
-        const change = [`availablefeatures=${features}`, `activefeatures=${features}`];
-        await ask('scontrol', 'update', `nodename=${name}`, ...change);
-      }
       const registration = registrationOf(hardware);
       // Drained, it would forget that too.
-      const mayForget = mayReport && !isDrained && registered !== registration;
+      const mayForget = mayReport && !state.flags.includes('DRAIN') && registered !== registration;
       if (mayForget && hasGrown(hardware, state) && (await forgetNode(ask, name))) {
         registered = registration;
         await report();
       }
       return looked.found;
     },
+  };
+}
+
+/** What slurmd waits for. Pure. */
+function obstacleOf(context: NodeContext): Obstacle | undefined {
+  if (context.view.get('workloads')?.find((it) => it.name === 'munge')?.state !== 'running') {
+    return { reason: 'munge does not run yet', endedBy: 'node-agent status says what munge waits for' };
+  }
+  // Jobs begin in their home directories.
+  const home = context.view.get('workloads')?.find((it) => it.name === 'home');
+  if (sharesHomes(context.settings.workloads.home) && home !== undefined && home.state !== 'running') {
+    return { reason: 'the shared home directories are not here yet', endedBy: 'what home waits for' };
+  }
+  const holder = holderOf(context);
+  if (ownCardOf(context.view) === undefined || holder === undefined) {
+    return {
+      reason: `no node holds ${CONTROLLER}`,
+      endedBy: 'a node takes it: node-agent status says why not',
+    };
+  }
+  // slurmd asks once, and then rests for ten seconds.
+  if (context.view.get('registry')?.reports?.[CONTROLLER]?.fence !== holder.fence) {
+    return { reason: `${CONTROLLER} is still starting`, endedBy: 'a few seconds' };
+  }
+  return undefined;
+}
+
+function slurmdUnit(context: NodeContext, hardware: Hardware): NodeUnit {
+  const name = ownCardOf(context.view)?.name ?? '';
+  const server = `${serviceAddress(context.settings.mesh.range, CONTROLLER_ADDRESS)}:${PORTS.controller}`;
+  return {
+    name: 'node-slurm',
+    argv: ['/usr/sbin/slurmd', '-D', '-Z', '-N', name, '--conf-server', server],
+    environment: { SLURMD_CONF: `Feature=${featuresOf(context, hardware)}${registrationOf(hardware)}` },
+    configDigest: [name, ...hardware.gpus.files].join(),
   };
 }
 

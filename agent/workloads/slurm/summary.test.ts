@@ -3,14 +3,21 @@ import { test } from 'node:test';
 import { memoryPerProcessor, nodesIn, summaryOf } from './summary.ts';
 
 /** As `sinfo` of SLURM 24.11 prints it: a star behind a state says that the node does not answer. */
-const SHOWN = `node1|disk=ssd,gpu|idle|4|8000
+const SHOWN = `node1|disk=ssd,gpu|idle|4|8000|10.42.0.1|Unknown|none
 node2|(null)|idle|2|1000
-node3|(null)|down*|8|16000
+node3|(null)|down*|8|16000|10.42.0.3|2026-12-24T10:00:00|Not responding
 `;
 
 test('the summary counts jobs and nodes by state, and its numbers include states with none', () => {
-  const { summary, numbers = {} } = summaryOf(nodesIn(SHOWN), 'RUNNING\nPENDING\nPENDING\nCOMPLETING\n');
-  assert.equal(summary, '1 jobs running, 2 pending; nodes: 2 idle, 1 down');
+  const { summary, numbers = {} } = summaryOf(
+    nodesIn(SHOWN),
+    'RUNNING\nPENDING\nPENDING\nCOMPLETING\n',
+    '24.11.5',
+  );
+  assert.equal(
+    summary,
+    '1 jobs running, 2 pending; nodes: 2 idle, 1 down; SLURM 24.11.5; node3 is down since 2026-12-24T10:00:00: Not responding',
+  );
   assert.deepEqual([numbers.nodes_idle, numbers.nodes_down, numbers.nodes_drained], [2, 1, 0]);
 });
 

@@ -1,3 +1,4 @@
+import { WORDS_LIMIT } from '../../records/records.ts';
 import type { RoleReport } from '../../registry/registry.ts';
 
 /** A node of SLURM's, as `sinfo` shows it. */
@@ -11,10 +12,14 @@ interface SeenNode {
   readonly memory: number;
   /** In the mesh. */
   readonly address: string;
+  /** Why it takes no jobs, and since when; absent for a node that takes them. */
+  readonly trouble?: { readonly reason: string; readonly since: string };
 }
 
 /** `sinfo --Node --format` for {@link nodesIn}. */
-export const NODES_FORMAT = '%N|%f|%T|%c|%m|%o';
+export const NODES_FORMAT = '%N|%f|%T|%c|%m|%o|%H|%E';
+
+const [MOST_NAMED, REASON_LENGTH] = [2, 40];
 
 const NODE_STATES = ['idle', 'mixed', 'allocated', 'drained', 'draining', 'down'] as const;
 
@@ -23,15 +28,29 @@ const NODE_STATES = ['idle', 'mixed', 'allocated', 'drained', 'draining', 'down'
  *
  * @param jobs the state of each job, a line each
  */
-export function summaryOf(nodes: readonly SeenNode[], jobs: string): Omit<RoleReport, 'fence'> {
+export function summaryOf(
+  nodes: readonly SeenNode[],
+  jobs: string,
+  version: string,
+): Omit<RoleReport, 'fence'> {
   const counts = new Map<string, number>(NODE_STATES.map((state) => [state, 0]));
   for (const { state } of nodes) counts.set(state, (counts.get(state) ?? 0) + 1);
   const states = jobs.split('\n').filter(Boolean);
   const running = states.filter((state) => state === 'RUNNING').length;
   const pending = states.filter((state) => state === 'PENDING').length;
   const seen = [...counts].filter(([, count]) => count > 0).map(([state, count]) => `${count} ${state}`);
+  const troubled = nodes.flatMap(({ name, state, trouble }) =>
+    trouble ? `${name} is ${state} since ${trouble.since}: ${trouble.reason.slice(0, REASON_LENGTH)}` : [],
+  );
+  const parts = [
+    `${running} jobs running, ${pending} pending`,
+    `nodes: ${seen.join(', ') || 'none yet'}`,
+    `SLURM ${version}`,
+    ...troubled.slice(0, MOST_NAMED),
+    ...(troubled.length > MOST_NAMED ? ['more: sinfo -R'] : []),
+  ];
   return {
-    summary: `${running} jobs running, ${pending} pending; nodes: ${seen.join(', ') || 'none yet'}`,
+    summary: parts.join('; ').slice(0, WORDS_LIMIT),
     numbers: {
       jobs_running: running,
       jobs_pending: pending,
@@ -53,8 +72,16 @@ export function memoryPerProcessor(nodes: readonly SeenNode[]): number | undefin
 /** @param shown a line for each node, see {@link NODES_FORMAT} */
 export function nodesIn(shown: string): SeenNode[] {
   return shown.split('\n').flatMap((line) => {
-    const [name = '', features = '', state = '', processors = '', memory = '', address = ''] =
-      line.split('|');
+    const [
+      name = '',
+      features = '',
+      state = '',
+      processors = '',
+      memory = '',
+      address = '',
+      since = '',
+      ...reason
+    ] = line.split('|');
     if (name === '') return [];
     return [
       {
@@ -65,6 +92,8 @@ export function nodesIn(shown: string): SeenNode[] {
         processors: Number.parseInt(processors, 10),
         memory: Number.parseInt(memory, 10),
         address,
+        // The time is `Unknown` without a reason.
+        ...(/^\d/.test(since) ? { trouble: { since, reason: reason.join('|') } } : {}),
       },
     ];
   });

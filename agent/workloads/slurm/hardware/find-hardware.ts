@@ -8,13 +8,24 @@ const GRAPHICS = '/sys/class/drm';
 /** What sysfs says that its files have. */
 const PAGE_BYTES = 4096;
 
+/** A copy of /proc/cpuinfo, which the agent's unit hides: see image-layers/slurm.ts. */
+const CPU_INFO = '/run/clusteros/cpuinfo';
+/** A page for each of the 8192 processors that Linux supports. */
+const CPU_INFO_BYTES = 8192 * PAGE_BYTES;
+
 /** Cards come when a driver is installed; the rest stays as it is until the machine is off. */
 export async function findHardware(): Promise<Hardware> {
   return {
     gpus: await findGpus(),
     processors: hardware.processors(),
+    model: await findModel(),
     memory: Math.floor(hardware.memoryBytes() / 2 ** 20),
   };
+}
+
+async function findModel(): Promise<string> {
+  const text = (await files.readLimited(CPU_INFO, CPU_INFO_BYTES))?.bytes.toString('utf8') ?? '';
+  return /^model name\s*: (.*)$/m.exec(text)?.[1] ?? '';
 }
 
 /** The graphics cards whose drivers are loaded. */

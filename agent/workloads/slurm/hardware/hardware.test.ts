@@ -4,7 +4,7 @@ import { stateOf } from '../node-state.ts';
 import { NO_GPUS } from './gpus.ts';
 import { hasGrown, registrationOf } from './hardware.ts';
 
-const MACHINE = { processors: 8, memory: 16_000, gpus: NO_GPUS };
+const MACHINE = { processors: 8, model: '', memory: 16_000, gpus: NO_GPUS };
 const KNOWN = stateOf('NodeName=n1 CPUTot=8 RealMemory=15680 State=IDLE+DYNAMIC_NORM ');
 
 test('a node reserves some memory, since another kernel may find less of it', () => {

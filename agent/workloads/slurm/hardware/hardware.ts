@@ -6,11 +6,13 @@ export interface Hardware {
   readonly gpus: Gpus;
   /** As SLURM counts them. */
   readonly processors: number;
+  /** Of the processor; empty when unknown. */
+  readonly model: string;
   /** MiB */
   readonly memory: number;
 }
 
-export const NOT_LOOKED_AT: Hardware = { gpus: NO_GPUS, processors: 0, memory: 0 };
+export const NOT_LOOKED_AT: Hardware = { gpus: NO_GPUS, processors: 0, model: '', memory: 0 };
 
 /**
  * For jobs. Another kernel finds some MiB more or less in the same machine, and SLURM starts no more jobs where there is

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
-import { fetchLeft, LEFT_BEHIND, leftHere } from './left-behind.ts';
+import { fetchLeft, LEFT_BEHIND, leftHere, listLeft } from './left-behind.ts';
+import { readLost } from './record.ts';
 import { scriptsAside } from './scripts.ts';
 
 /** For one answer, and for two. */
@@ -40,4 +41,22 @@ test('a new controller fetches the jobs that only the former one had accepted', 
   );
   const sizes = found.map((it) => readFileSync(path.join(it.folder, 'script')).length);
   assert.deepEqual(sizes, [SMALL, 0, SMALL, SMALL], 'one that is too large is listed as lost');
+});
+
+test('jobs of a former controller that returns after the recovery are listed as lost', async (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'slurm-left.'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const former = { id: 'b', status: 'failed' };
+  const context = {
+    view: { get: (name: string) => (name === 'gossip' ? { members: [former] } : undefined) } as View,
+    ask: async () => [[{ job: '8' }]],
+  };
+  const unasked = await listLeft(context, folder, await fetchLeft(context, folder, 7));
+  assert.deepEqual([unasked.nodes, await readLost(folder)], [['b'], []]);
+  former.status = 'alive';
+  assert.deepEqual((await listLeft(context, folder, unasked)).nodes, []);
+  assert.deepEqual(
+    (await readLost(folder)).map(({ was, now }) => [was, now]),
+    [['8', undefined]],
+  );
 });

@@ -1,9 +1,10 @@
 import * as path from 'node:path';
 import * as z from 'zod';
 import { ownCardOf } from '../../../discovery/own-card.ts';
-import { files } from '../../../host.ts';
+import { clock, files } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
-import { aliveNodes, askPatiently } from './nodes.ts';
+import { askPatiently } from './nodes.ts';
+import { readLost, recordLost } from './record.ts';
 import { addAside, readEnded, type Script, scriptsIn } from './scripts.ts';
 
 /**
@@ -53,26 +54,62 @@ async function readFiles({ job, folder }: Script): Promise<Left> {
   return JSON.stringify(whole).length < PAGE_BYTES ? whole : { job };
 }
 
+type Asking = Pick<RoleContext, 'ask' | 'view'>;
+
+/** Nodes that did not answer during a recovery: one of them may be the former holder. */
+export interface Unasked {
+  /** Ids. */
+  readonly nodes: readonly string[];
+  /** The greatest number of a job that the restored state knew. */
+  readonly after: number;
+}
+
 /** Put them beside the scripts of the restored state. @param after the greatest number that it knows */
-export async function fetchLeft(
-  context: Pick<RoleContext, 'ask' | 'view'>,
-  stateFolder: string,
-  after: number,
-): Promise<void> {
+export async function fetchLeft(context: Asking, stateFolder: string, after: number): Promise<Unasked> {
   const own = ownCardOf(context.view)?.id;
-  const others = aliveNodes(context.view).filter((id) => id !== own);
-  await Promise.all(
-    others.map(async (id) => {
-      for (let last = after; ; ) {
-        const answer = await askPatiently(context, id, LEFT_BEHIND, { after: last });
-        const page = z.array(left).safeParse(answer).data ?? [];
-        if (page.length === 0) return;
-        for (const { job, ...texts } of page) {
-          const found = FILES.map((name) => [name, Buffer.from(texts[name] ?? '', 'base64')] as const);
-          await addAside(stateFolder, job, found);
-          last = Math.max(last, Number(job));
-        }
-      }
-    }),
-  );
+  const members = context.view.get('gossip')?.members ?? [];
+  const nodes = members.map(({ id }) => id).filter((id) => id !== own);
+  return eachLeft(context, { nodes, after }, ({ job, ...texts }) => {
+    const found = FILES.map((name) => [name, Buffer.from(texts[name] ?? '', 'base64')] as const);
+    return addAside(stateFolder, job, found);
+  });
+}
+
+/**
+ * List as lost what a former holder brings when it returns. It is not submitted again: the job may have run on that
+ * machine, or its user has repeated it by now.
+ *
+ * @returns the nodes that still do not answer
+ */
+export async function listLeft(context: Asking, stateFolder: string, unasked: Unasked): Promise<Unasked> {
+  const jobs: string[] = [];
+  const silent = await eachLeft(context, unasked, async ({ job }) => void jobs.push(job));
+  if (jobs.length === 0) return silent;
+  const listed = new Set((await readLost(stateFolder)).map(({ was }) => was));
+  const at = clock.wallClock().toISOString();
+  for (const was of jobs) if (!listed.has(was)) await recordLost(stateFolder, { was, at, reason: CUT_OFF });
+  return silent;
+}
+
+const CUT_OFF = 'its controller was cut off before another node had it; check whether it ran';
+
+async function eachLeft(
+  context: Asking,
+  { nodes, after }: Unasked,
+  take: (job: Left) => Promise<void>,
+): Promise<Unasked> {
+  const silent = nodes.map(async (id) => {
+    for (let last = after; ; ) {
+      const answer = await askPatiently(context, id, LEFT_BEHIND, { after: last });
+      const page = z
+        .array(left)
+        .safeParse(answer)
+        .data?.filter(({ job }) => Number(job) > last);
+      if (page === undefined) return [id];
+      if (page.length === 0) return [];
+      for (const job of page) await take(job);
+      last = Math.max(...page.map(({ job }) => Number(job)));
+    }
+  });
+  return { nodes: (await Promise.all(silent)).flat(), after };
 }

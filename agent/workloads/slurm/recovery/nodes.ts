@@ -10,7 +10,7 @@ export interface OnNodes {
 }
 
 /** Ids, as gossip has them; this node is one of them. */
-export function aliveNodes(view: RoleContext['view']): readonly string[] {
+function aliveNodes(view: RoleContext['view']): readonly string[] {
   const members = view.get('gossip')?.members ?? [];
   return members.filter(({ status }) => status === 'alive').map(({ id }) => id);
 }

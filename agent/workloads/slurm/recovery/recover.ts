@@ -4,7 +4,7 @@ import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm } from '../commands.ts';
 import { until } from '../until.ts';
 import type { Ended } from './ended.ts';
-import { fetchLeft } from './left-behind.ts';
+import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';
 import {
   dealtWith,
@@ -39,12 +39,13 @@ interface Recovery {
  * After the loss of a controller with its machine: end jobs that have exited, resubmit lost ones, and open the
  * partitions once the nodes have reported their jobs. A later holder may repeat each step.
  *
+ * @returns the nodes that may bring further jobs when they return
  * @throws AgentError `program.failed` when slurmctld fails meanwhile: nothing is lost by trying again
  */
 export async function recover(
   { context, stateFolder, crash, strays }: Recovery,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Unasked | undefined> {
   const config = configFile(context.paths);
   const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
   // At once: this controller hears of all exits from here on.
@@ -59,7 +60,8 @@ export async function recover(
   // Without the queue, all of its jobs would look lost.
   if (shown === undefined) throw noAnswer();
   const queue = queuedIn(shown);
-  if (crash.lastJob !== undefined) await fetchLeft(context, stateFolder, crash.lastJob);
+  const { lastJob } = crash;
+  const unasked = lastJob === undefined ? undefined : await fetchLeft(context, stateFolder, lastJob);
   const before = await readLost(stateFolder);
   const scripts = await scriptsAside(stateFolder);
   const log = await readEnded(stateFolder);
@@ -111,6 +113,7 @@ export async function recover(
     ((await ask('sinfo', '--noheader', '--format=%R')) ?? '').split('\n').filter(Boolean),
   ))
     await ask('scontrol', 'update', `partitionname=${name}`, 'state=UP');
+  return unasked;
 }
 
 /** A mark behind the state of a node means that it does not answer; see sinfo(1). */

@@ -1,0 +1,62 @@
+/** What a node tells the controller about itself. */
+import * as path from 'node:path';
+import { ownCardOf } from '../../discovery/own-card.ts';
+import { expected } from '../../errors.ts';
+import { commandLines } from '../../host.ts';
+import { hasRoom } from '../room.ts';
+import type { NodeContext } from '../workload.ts';
+import { slurm } from './commands.ts';
+import { NODE_SPOOL } from './config.ts';
+import type { Ask } from './departed.ts';
+import { isWholeAgain, LEFT, type NodeState, SHUTS_DOWN, stateOf } from './node-state.ts';
+
+interface OwnNode {
+  readonly name: string;
+  /** As the controller has it. */
+  readonly state: NodeState;
+  /** This is the first look since slurmd was started. */
+  readonly isNew: boolean;
+  readonly features: string;
+  readonly context: Pick<NodeContext, 'isDraining'>;
+}
+
+/** When all machines shut down together, the controller may be gone already. */
+const ANSWER_MS = 3_000;
+
+/** Drain the node while it cannot run jobs, resume it afterwards, and keep its features current. */
+export async function followNode(
+  ask: Ask,
+  { name, state, isNew, features, context }: OwnNode,
+): Promise<void> {
+  const update = (...changes: string[]) => ask('scontrol', 'update', `nodename=${name}`, ...changes);
+  const isDrained = state.flags.includes('DRAIN');
+  const room = await hasRoom(path.dirname(NODE_SPOOL), isDrained);
+  // Every job that SLURM sent here would fail.
+  if (room !== true && !isDrained) await update('state=drain', `reason=${room}`);
+  const isBack = isDrained && (state.reason?.startsWith(SHUTS_DOWN) || (isNew && state.reason === LEFT));
+  if (!context.isDraining() && (isBack || isWholeAgain(state, room))) await update('state=resume');
+  if (state.features !== features)
+    await update(`availablefeatures=${features}`, `activefeatures=${features}`);
+}
+
+/** See `NodeWorkload.drain`. The reason of an earlier drain stays, so that the next boot does not undo that one. */
+export async function drainNode({ view }: NodeContext, signal: AbortSignal): Promise<readonly string[]> {
+  const name = ownCardOf(view)?.name ?? '';
+  const ask: Ask = (...argv) =>
+    slurm(argv, { signal, timeoutMs: ANSWER_MS }).catch((error) => expected(error, 'program.'));
+  const shown = await ask('scontrol', '--oneliner', 'show', 'node', name);
+  if (shown !== undefined && !stateOf(shown).flags.includes('DRAIN')) {
+    await ask('scontrol', 'update', `nodename=${name}`, 'state=drain', `reason=${SHUTS_DOWN}`);
+  }
+  const listed = shown && (await ask('squeue', '--all', '--noheader', `--nodelist=${name}`, '--format=%A'));
+  const jobs = listed?.split('\n').filter(Boolean) ?? (await jobsWithProcesses());
+  return jobs.map((job) => `job ${job}`);
+}
+
+/** All that is known without a controller. */
+async function jobsWithProcesses(): Promise<readonly string[]> {
+  const jobs = (await commandLines()).flatMap(
+    ({ parent }) => /^slurmstepd: \[(\d+)\./.exec(parent)?.[1] ?? [],
+  );
+  return [...new Set(jobs)];
+}

@@ -1,0 +1,153 @@
+// needs: images, cpu 1, memory 3 GiB
+/** The queue with more kinds of jobs, loads and faults than slurm.test.ts has, in containers of the image. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import type { LostJob } from '../../agent/workloads/slurm/recovery/record.ts';
+import { clock } from '../../build/host.ts';
+import type { DockerCluster } from '../cluster/docker/cluster.ts';
+import type { DockerMachine } from '../cluster/docker/machine.ts';
+import { settled } from '../cluster/forming.ts';
+import { holderOf } from '../cluster/leadership.ts';
+import { slurmCluster } from '../cluster/slurm/cluster.ts';
+import { drained, eachRanOnce, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
+import { told } from '../cluster/transcript.ts';
+import { eventually, eventuallyHolds } from '../cluster/waits.ts';
+import { depth } from '../depth.ts';
+
+const ROLE = 'slurm-controller';
+const STATE = '/var/lib/clusteros';
+const SOON = { deadlineMs: 240_000, everyMs: 1_000 };
+/** SLURM saves what runs at most this late. */
+const SAVED_MS = 8_000;
+const EXTRA = [
+  'PartitionName=DEFAULT DefaultTime=1-0 MaxTime=7-0',
+  // Ten jobs on each processor.
+  'PartitionName=many Nodes=ALL OverSubscribe=FORCE:10',
+  ...['NodeSet=ssd Feature=disk=ssd', 'PartitionName=fast Nodes=ssd'],
+];
+
+describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, loads and faults', 7) }, () => {
+  let cluster: DockerCluster;
+  let end: (() => Promise<void>) | undefined;
+  before(async () => {
+    ({ cluster, end } = await slurmCluster('cosloads', '10.94.0.0/16', { extra: EXTRA }));
+  });
+  after(() => end?.());
+
+  const scenario = (name: string, run: (holder: DockerMachine, other: DockerMachine) => Promise<void>) =>
+    test(name, (t) =>
+      told(t, cluster, async () => {
+        await settled(cluster.machines, SOON);
+        const holder = await holderOf(cluster.machines, ROLE);
+        const other = cluster.machines.find((machine) => machine !== holder);
+        assert.ok(other);
+        await run(holder, other);
+      }),
+    );
+
+  scenario('dependencies, heterogeneous jobs, terminals and constraints work', async (_, on) => {
+    const first = await sbatch(on, '--hold');
+    await sbatch(on, `--dependency=afterok:${first}`);
+    await shows(on, ['squeue', '--format=%r %l'], /Dependency 1-00:00:00/);
+    await on.must(['scontrol', 'release', first]);
+    await drained(on);
+    const parts = await on.must(['srun', '--nodelist=node1', ':', '--nodelist=node2', 'hostname']);
+    assert.deepEqual(parts.trim().split('\n').sort(), ['node1', 'node2']);
+    assert.match(await on.must(['script', '--quiet', '--command=srun --pty tty', '/dev/null']), /pts/);
+    const features = (await on.must(['sinfo', '--noheader', '--partition=all', '--format=%f'])).trim();
+    assert.match(features, /,image=debian-13-\S+,cpu=\w/);
+    await on.must(['srun', `--constraint=${features.replaceAll(',', '&')}`, 'true']);
+  });
+
+  scenario('a job that cannot run says why, and status says why a node is drained', async (holder, on) => {
+    const large = await sbatch(on, '--nodes=4');
+    await shows(on, ['squeue', '--format=%r'], /Partition(NodeLimit|Config)/);
+    await on.must(['scancel', large]);
+    await sbatch(on, '--partition=fast');
+    await shows(on, ['squeue', '--format=%r'], /Partition(NodeLimit|Config)/);
+    await on.must(['node-agent', 'label', on.name, 'disk=ssd']);
+    await drained(on);
+    await on.must(['node-agent', 'slurm', 'drain', holder.name, '--reason', 'new disk']);
+    await shows(on, ['node-agent', 'status', '--json'], /SLURM 2\S+; node\d is drained since 2\S+: new disk/);
+    await on.must(['node-agent', 'slurm', 'resume', holder.name]);
+  });
+
+  scenario('an idle queue takes jobs after a power cut of its machine', async (holder, other) => {
+    await holder.powerCut();
+    const options = [`--exclude=${holder.name}`];
+    const { accepted } = await submit(other, { prefix: 'idle', count: 2, seconds: 0, options });
+    await eachRanOnce(cluster.machines, accepted, other);
+    await holder.powerOn();
+  });
+
+  scenario('40 running and 200 pending jobs each run once through a power cut', async (holder, other) => {
+    const options = [`--exclude=${holder.name}`, '--partition=many'];
+    const running = await submit(other, { prefix: 'runs', count: 40, seconds: 70, options });
+    await shows(other, ['squeue', '--format=%T'], /(RUNNING\n){40}/);
+    const behind = [...options, `--dependency=afterany:${running.accepted[0]?.job}`];
+    const pending = await submit(other, { prefix: 'waits', count: 200, seconds: 0, options: behind });
+    await clock.pause(SAVED_MS);
+    await holder.powerCut();
+    await eventually('the queue answers', () => queueOn(other), SOON);
+    await holder.powerOn();
+    await eachRanOnce(cluster.machines, [...running.accepted, ...pending.accepted], other);
+  });
+
+  scenario('two sides of a partition never both accept jobs, and none vanishes', async (holder, other) => {
+    await shows(holder, ['squeue'], /JOBID/);
+    const burst = { count: 60, seconds: 0, pauseSeconds: 0.3, options: [`--exclude=${holder.name}`] };
+    await cluster.partition([[holder], cluster.machines.filter((machine) => machine !== holder)]);
+    const alone = submit(holder, { prefix: 'alone', ...burst });
+    const { accepted: majority } = await submit(other, { prefix: 'most', ...burst, count: 5 });
+    const healedMs = clock.wallClock().getTime();
+    await cluster.heal();
+    const cutOff = (await alone).accepted.filter(({ atMs }) => atMs < healedMs);
+    assert.ok(cutOff.length > 0, 'a controller accepts jobs until its lease ends');
+    assert.deepEqual(
+      cutOff.filter(({ atMs }) => atMs >= (majority[0]?.atMs ?? 0)),
+      [],
+    );
+    await eachRanOnce(cluster.machines, majority, other);
+    const ledger = await readLedger(cluster.machines);
+    const areListed = async () => {
+      const { jobs }: { jobs: LostJob[] } = JSON.parse(
+        await other.must(['node-agent', 'slurm', 'lost', '--json']),
+      );
+      assert.deepEqual(
+        cutOff.filter(({ tag, job }) => !ledger.has(tag) && !jobs.some(({ was }) => was === job)),
+        [],
+      );
+    };
+    await eventuallyHolds('the jobs of the smaller side are listed', areListed, SOON);
+  });
+
+  scenario('the controller leaves a full disk, and each accepted job runs once', async (other, small) => {
+    // A disk of its own, since containers share that of this machine.
+    await small.must(['systemctl', 'stop', 'node-agent', 'clusteros-etcd', 'clusteros-serf']);
+    await small.must(['cp', '--archive', STATE, '/var/tmp/state']);
+    await small.must(['mount', '--types=tmpfs', '--options=size=600m', 'tmpfs', STATE]);
+    await small.must(['cp', '--archive', '/var/tmp/state/.', STATE]);
+    await small.startAgent();
+    await settled(cluster.machines, SOON);
+    await shows(other, ['node-agent', 'role', 'move', ROLE, small.name], /./);
+    const burst = submit(other, { prefix: 'full', count: 60, seconds: 1, pauseSeconds: 0.1 });
+    await shows(other, ['squeue'], /full/);
+    assert.match((await small.exec(['cp', '/dev/zero', `${STATE}/full`])).stderr, /No space left/);
+    const hasLeft = async () => (await holderOf(cluster.machines, ROLE)) !== small;
+    await eventually('the controller moves', hasLeft, SOON);
+    await eachRanOnce(cluster.machines, (await burst).accepted, other);
+  });
+});
+
+/** @returns the number of a job that does nothing */
+async function sbatch(on: DockerMachine, option: string): Promise<string> {
+  return (await on.must(['sbatch', '--parsable', '--output=/dev/null', option, '--wrap=true'])).trim();
+}
+
+function shows(on: DockerMachine, argv: readonly string[], wanted: RegExp): Promise<void> {
+  return eventuallyHolds(
+    `${argv[0]} shows ${wanted}`,
+    async () => assert.match(await on.must(argv), wanted),
+    SOON,
+  );
+}
