@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { createTurns } from '../agent/engine/turns.ts';
 import { OperatorError } from '../build/errors.ts';
 import { createLineCutter } from './socket.ts';
 
@@ -34,7 +35,7 @@ export class GuestChannel {
   #inStep = false;
   #awaited: Awaited | undefined;
   #nextId = randomInt(1, 1_000_000_000);
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #turns = createTurns();
 
   attach(socket: Socket): void {
     this.#socket = socket;
@@ -55,12 +56,10 @@ export class GuestChannel {
    * for each of the requests.
    */
   exchange<T>(limitMs: number, work: (talk: Talk) => Promise<T>): Promise<T> {
-    const mine = this.#turn.then(async () => {
+    return this.#turns.exclusive(async () => {
       if (!this.#inStep) await this.#getInStep(limitMs);
       return work((command, args) => this.#request(command, args, limitMs));
     });
-    this.#turn = mine.catch(() => undefined);
-    return mine;
   }
 
   async #getInStep(limitMs: number): Promise<void> {

@@ -125,7 +125,6 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
   [
     'a queue or a stored promise: whoever awaits it gets the error',
     {
-      'agent/genesis/durable.ts': 1,
       'agent/etcd/transport.ts': 1,
       'agent/consensus/snapshot-keeper.ts': 1,
       'agent/engine/turns.ts': 1,
@@ -133,11 +132,10 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'agent/gossip/supervisor.ts': 1,
       'agent/host/peer-tls.ts': 1,
       'agent/media/ranges.ts': 1,
-      'agent/mesh/wireguard.ts': 1,
       'build/assemble/docker/docker-archive.ts': 1,
       'build/assemble/live/image-map.ts': 1,
       'build/assemble/thread.ts': 1,
-      'qemu/guest-channel.ts': 2,
+      'qemu/guest-channel.ts': 1,
       'qemu/process.ts': 1,
     },
   ],

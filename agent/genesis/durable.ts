@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import * as z from 'zod';
 import type { Genesis } from '../engine/resources.ts';
+import { createTurns } from '../engine/turns.ts';
 import { AgentError } from '../errors.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { files } from '../host.ts';
@@ -113,21 +114,18 @@ export interface Keeper {
 
 export function createKeeper(first: Durable, save: (durable: Durable) => Promise<void>): Keeper {
   let current = first;
-  let last: Promise<unknown> = Promise.resolve();
+  const turns = createTurns();
   return {
     now: () => current,
-    change(decide) {
-      const turn = last.then(async () => {
+    // A failed save is the caller's; the next change begins from what the disk holds.
+    change: (decide) =>
+      turns.exclusive(async () => {
         const next = decide(current);
         if (next === undefined) return current;
         await save(next);
         current = next;
         return current;
-      });
-      // A failed save is the caller's; the next change begins from what the disk holds.
-      last = turn.catch(() => {});
-      return turn;
-    },
+      }),
   };
 }
 

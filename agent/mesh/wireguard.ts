@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import { createTurns } from '../engine/turns.ts';
 import type { Units } from '../engine/units.ts';
 import { AgentError } from '../errors.ts';
 import { boottime, files, programs } from '../host.ts';
@@ -53,12 +54,7 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
   const held = new Map<string, number>();
   let wanted: WantedMesh | undefined;
   // One look and what follows from it at a time: else a released address could come back.
-  let last: Promise<unknown> = Promise.resolve();
-  const alone = <T>(work: () => Promise<T>): Promise<T> => {
-    const result = last.then(work, work);
-    last = result.catch(() => {});
-    return result;
-  };
+  const { exclusive } = createTurns();
 
   const isOver = (untilMs: number) => boottime.sinceBootMs() >= untilMs;
 
@@ -106,7 +102,7 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
 
   return {
     ensure: (next, signal) =>
-      alone(async () => {
+      exclusive(async () => {
         let now = await existing(signal);
         if (now?.addresses.some((address) => !next.isOurs(address))) {
           const { stdout } = await wg(['show', name, 'public-key'], signal);
@@ -138,7 +134,7 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
       // Several times in each lease: for longer than before it takes one program, not two.
       const isFirst = !held.has(address);
       held.set(address, untilMs);
-      return alone(async () => {
+      return exclusive(async () => {
         if (isFirst && !(wanted !== undefined && (await look(name))?.up)) {
           held.delete(address);
           throw notReady(name, address);
@@ -148,13 +144,13 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
     },
     releaseAddress(address) {
       held.delete(address);
-      return alone(async () => {
+      return exclusive(async () => {
         const now = await look(name);
         if (now?.addresses.includes(`${address}/32`)) await takeAway(address);
       });
     },
     tearDown: () =>
-      alone(async () => {
+      exclusive(async () => {
         held.clear();
         holder.end();
         wanted = undefined;
