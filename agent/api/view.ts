@@ -1,9 +1,9 @@
 import type { Labels } from '../config/labels.ts';
 import type { StepName } from '../config/settings.ts';
 import { slowestOf, stepOf } from '../config/steps.ts';
+import { type CardFacts, cardFacts } from '../discovery/card.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Consensus, KnownCard, Place, Resources, Timers } from '../engine/resources.ts';
-import { type CardFacts, cardFacts } from '../events/card-facts.ts';
 import type { Event } from '../events/event.ts';
 import type { Status } from '../node/status.ts';
 import { nodeLabels } from '../registry/node-labels.ts';

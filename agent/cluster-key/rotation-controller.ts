@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { cardFacts } from '../discovery/card.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import { AgentError } from '../errors.ts';
 import { EtcdError } from '../etcd/types.ts';
-import { cardFacts } from '../events/card-facts.ts';
 import type { Events } from '../events/recorder.ts';
 import type { ClusterKey } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';

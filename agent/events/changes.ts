@@ -1,7 +1,7 @@
+import { cardFacts } from '../discovery/card.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Condition } from '../node/status.ts';
-import { cardFacts } from './card-facts.ts';
 import type { Happening } from './event.ts';
 import { memberChanges } from './member-changes.ts';
 
