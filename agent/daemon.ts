@@ -1,6 +1,6 @@
 import { ANSWER_MS, writeLastKnown } from './api/last-known.ts';
 import { serveApi } from './api/server.ts';
-import { statusDocument } from './api/view.ts';
+import { type StatusDocument, statusDocument } from './api/view.ts';
 import type { ClusterPart } from './cluster/cluster.ts';
 import { nodeName } from './config/name.ts';
 import { renderIssue } from './console/issue.ts';
@@ -76,7 +76,7 @@ export async function runDaemon({
     () => ({ status: refresh(), info: infoFrom(facts, status, paths), view: cluster?.view() }),
     cluster?.api,
   );
-  const show = createConsole(paths);
+  const publish = createPublisher(paths, log);
   const stopReleasing = clock.every(RELEASE_MS, () => {
     memory.releaseUnused().catch((error: unknown) => {
       log.warning('could not release memory', { reason: String(error) });
@@ -93,9 +93,7 @@ export async function runDaemon({
   let mayCreateIdentity = true;
   let announced: string | undefined;
   const logStatus = createStatusLog(log, status);
-  let consoleFailure: string | undefined;
   let starting = true;
-  let lastKnownFailure: string | undefined;
 
   while (!stop.aborted) {
     const newMark = await offersMark(paths).catch((error: unknown) => String(error));
@@ -109,22 +107,7 @@ export async function runDaemon({
     cluster?.takeFacts(facts);
     refresh();
     logStatus(status, boottime.sinceBootMs() - (standing?.sinceMs ?? startedMs));
-    const document = statusDocument(status, cluster?.view());
-    await writeLastKnown(paths, document, document.timers?.answerMs ?? ANSWER_MS).catch((error: unknown) => {
-      if (lastKnownFailure !== String(error))
-        log.warning('the last known status could not be written', { reason: String(error) });
-      lastKnownFailure = String(error);
-    });
-    await show(renderIssue(document)).then(
-      () => {
-        consoleFailure = undefined;
-      },
-      (error: unknown) => {
-        if (consoleFailure !== String(error))
-          log.warning('the console could not be written', { reason: String(error) });
-        consoleFailure = String(error);
-      },
-    );
+    await publish(statusDocument(status, cluster?.view()));
     const line = headline(status);
     if (line !== announced) {
       // Not awaited: systemd may be slow, and our own work continues.
@@ -155,6 +138,30 @@ export async function runDaemon({
   await cluster?.done;
   await api.close();
   await Promise.race([farewell, clock.pause(FAREWELL_MS, heard.signal)]);
+}
+
+/** Writes the last known status and the console. A failure that repeats is logged once. */
+function createPublisher(paths: Paths, log: Log): (document: StatusDocument) => Promise<void> {
+  const show = createConsole(paths);
+  let consoleFailure: string | undefined;
+  let lastKnownFailure: string | undefined;
+  return async (document) => {
+    await writeLastKnown(paths, document, document.timers?.answerMs ?? ANSWER_MS).catch((error: unknown) => {
+      if (lastKnownFailure !== String(error))
+        log.warning('the last known status could not be written', { reason: String(error) });
+      lastKnownFailure = String(error);
+    });
+    await show(renderIssue(document)).then(
+      () => {
+        consoleFailure = undefined;
+      },
+      (error: unknown) => {
+        if (consoleFailure !== String(error))
+          log.warning('the console could not be written', { reason: String(error) });
+        consoleFailure = String(error);
+      },
+    );
+  };
 }
 
 /** A problem that can disappear without a change of the seed: checked in each pass. */

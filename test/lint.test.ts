@@ -193,6 +193,28 @@ test(`no file is longer than ${LONGEST} lines`, () => {
   );
 });
 
+const LONGEST_FUNCTION = 100;
+/** The formatter ends a top-level function with a brace on a line of its own. */
+const FUNCTION = /^(?:export )?(?:async )?function\*? (\w+).*?^\}$/gms;
+const MAY_BE_LONG = [
+  'agent/cluster/cluster.ts: startCluster',
+  'agent/workloads/k3s/server.ts: createK3sServer',
+  'agent/workloads/slurm/controller.ts: createSlurmController',
+  'test/cluster/docker/machine.ts: dockerMachine',
+  'test/cluster/namespaces/machine.ts: createMachine',
+];
+
+test(`only listed functions are longer than ${LONGEST_FUNCTION} lines`, () => {
+  const long = sources
+    .filter((file) => !file.endsWith('.test.ts') && !file.includes('/testing/'))
+    .flatMap((file) =>
+      [...textOf(file).matchAll(FUNCTION)]
+        .filter(([body]) => body.split('\n').length > LONGEST_FUNCTION)
+        .map(([, name]) => `${file}: ${name}`),
+    );
+  assert.deepEqual(long, MAY_BE_LONG);
+});
+
 for (const [sentence, ...command] of [
   ['the types are sound', 'node_modules/typescript/bin/tsc', '--noEmit'],
   [

@@ -22,6 +22,7 @@ export interface AccountDeps {
 
 export type JobsAct = 'hold-jobs' | 'release-jobs' | 'cancel-jobs';
 
+type AccountStore = ReturnType<typeof createAccountStore>;
 type WishTo<Act extends AccountWish['act']> = Extract<AccountWish, { act: Act }>;
 
 /** Carries out what an operator wants of the accounts. @throws AgentError `account.`; EtcdError without a quorum */
@@ -29,37 +30,13 @@ export function createAccountOrders({ etcd, systemAccounts, isShared, logout, ch
   const store = createAccountStore(etcd);
   const mayCreate = async (name: string) => requireNewName(name, await systemNames(systemAccounts));
 
-  const groupId = async (name: string): Promise<number> => {
-    const id = await store.findGroup(name);
-    if (id !== undefined) return id;
-    throw new AgentError({
-      code: 'account.no-group',
-      exit: 'usage',
-      message: `the cluster has no group ${JSON.stringify(name.slice(0, 80))}`,
-      fix: 'create it: node-agent user group add GROUP',
-    });
-  };
-
   const add = async ({ name, keys, password, groups }: WishTo<'add'>): Promise<Done> => {
     await mayCreate(name);
-    const ids = await Promise.all(groups.map(groupId));
+    const ids = await Promise.all(groups.map((group) => groupId(store, group)));
     const id = await store.add(name, { keys: distinct(keys), password, groups: [...new Set(ids)] });
     const isBare = keys.length === 0 && password === undefined;
     const note = `It has no SSH key yet: node-agent user key add ${name} FILE`;
     return { done: `created the account ${name} with the id ${id}`, ...(isBare ? { note } : {}) };
-  };
-
-  const removeKey = async ({ name, key }: WishTo<'remove-key'>): Promise<Done> => {
-    const isMeant = (line: string) => {
-      const { fingerprint, comment } = viewOfKey(line);
-      return comment === key || (key.startsWith('SHA256:') && fingerprint.startsWith(key));
-    };
-    await store.edit(name, (record) => {
-      const meant = record.keys.filter(isMeant);
-      if (meant.length !== 1) throw noSuchKey(name, meant.length);
-      return { ...record, keys: record.keys.filter((line) => !isMeant(line)) };
-    });
-    return { done: `removed the SSH key from ${name}`, note: 'Sessions that began with it continue.' };
   };
 
   /** Whatever SLURM says, the account is closed, and ends its jobs when they start. */
@@ -115,19 +92,6 @@ export function createAccountOrders({ etcd, systemAccounts, isShared, logout, ch
     };
   };
 
-  const leaveGroup = async ({ group, names }: WishTo<'leave-group'>): Promise<Done> => {
-    const id = await groupId(group);
-    if (names.length === 0) {
-      if (SYSTEM_GROUPS.some((system) => system.id === id)) throw reserved(group);
-      await store.removeGroup(group);
-      return { done: `removed the group ${group}`, note: `Its files stay, and belong to the id ${id}.` };
-    }
-    await Promise.all(names.map(store.find));
-    for (const name of names)
-      await store.edit(name, (record) => ({ ...record, groups: record.groups.filter((it) => it !== id) }));
-    return { done: `removed ${names.join(', ')} from ${group}`, note: 'Sessions that are open keep it.' };
-  };
-
   return async (wish: AccountWish): Promise<Done> => {
     switch (wish.act) {
       case 'add':
@@ -139,18 +103,55 @@ export function createAccountOrders({ etcd, systemAccounts, isShared, logout, ch
         }));
         return { done: `${wish.name} can log in with the key${wish.keys.length === 1 ? '' : 's'}` };
       case 'remove-key':
-        return removeKey(wish);
+        return removeKey(store, wish);
       case 'set-password':
         await store.edit(wish.name, ({ password: _, ...record }) => ({ ...record, password: wish.password }));
         return { done: `${wish.name} has ${wish.password === undefined ? 'no' : 'a new'} password` };
       case 'join-group':
         return joinGroup(wish);
       case 'leave-group':
-        return leaveGroup(wish);
+        return leaveGroup(store, wish);
       default:
         return close(wish);
     }
   };
+}
+
+async function groupId(store: AccountStore, name: string): Promise<number> {
+  const id = await store.findGroup(name);
+  if (id !== undefined) return id;
+  throw new AgentError({
+    code: 'account.no-group',
+    exit: 'usage',
+    message: `the cluster has no group ${JSON.stringify(name.slice(0, 80))}`,
+    fix: 'create it: node-agent user group add GROUP',
+  });
+}
+
+async function removeKey(store: AccountStore, { name, key }: WishTo<'remove-key'>): Promise<Done> {
+  const isMeant = (line: string) => {
+    const { fingerprint, comment } = viewOfKey(line);
+    return comment === key || (key.startsWith('SHA256:') && fingerprint.startsWith(key));
+  };
+  await store.edit(name, (record) => {
+    const meant = record.keys.filter(isMeant);
+    if (meant.length !== 1) throw noSuchKey(name, meant.length);
+    return { ...record, keys: record.keys.filter((line) => !isMeant(line)) };
+  });
+  return { done: `removed the SSH key from ${name}`, note: 'Sessions that began with it continue.' };
+}
+
+async function leaveGroup(store: AccountStore, { group, names }: WishTo<'leave-group'>): Promise<Done> {
+  const id = await groupId(store, group);
+  if (names.length === 0) {
+    if (SYSTEM_GROUPS.some((system) => system.id === id)) throw reserved(group);
+    await store.removeGroup(group);
+    return { done: `removed the group ${group}`, note: `Its files stay, and belong to the id ${id}.` };
+  }
+  await Promise.all(names.map(store.find));
+  for (const name of names)
+    await store.edit(name, (record) => ({ ...record, groups: record.groups.filter((it) => it !== id) }));
+  return { done: `removed ${names.join(', ')} from ${group}`, note: 'Sessions that are open keep it.' };
 }
 
 const JOBS_DONE = {

@@ -31,25 +31,8 @@ export type TokenStore = ReturnType<typeof createTokenStore>;
  * start of etcd's: voters that have known the token for its time by their own clocks end it then, see token-clock.ts.
  */
 export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
-  const all = async () => {
-    const { responses } = await etcd.txn({
-      compare: [],
-      success: [
-        { kind: 'range', key: KEYS.token(''), prefix: true },
-        { kind: 'range', key: KEYS.tokenLife(''), prefix: true, keysOnly: true },
-      ],
-    });
-    const [records = [], lives = []] = responses.map((found) => (found.kind === 'range' ? found.kvs : []));
-    const live = new Set(lives.map(({ key }) => key.slice(KEYS.tokenLife('').length)));
-    return records.flatMap(({ key, value }) => {
-      const id = key.slice(KEYS.token('').length);
-      const record = parseValue(tokenRecord, value);
-      return record === undefined ? [] : [{ id, record, expired: !live.has(id) }];
-    });
-  };
-
   const forgetOld = async () => {
-    const old = (await all()).filter(
+    const old = (await readTokens(etcd)).filter(
       ({ record, expired }) => expired && Date.parse(record.expires) + FORGET_MS < now().getTime(),
     );
     for (const { id } of old) await etcd.txn({ compare: [], success: removal(id) });
@@ -76,7 +59,7 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
     },
 
     async list(): Promise<TokenView[]> {
-      return (await all())
+      return (await readTokens(etcd))
         .map(({ id, expired, record: { expires, usesLeft, note } }) => ({
           id,
           expires,
@@ -134,6 +117,23 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
       return refused('too many machines use it at once; try again');
     },
   };
+}
+
+async function readTokens(etcd: TokenEtcd) {
+  const { responses } = await etcd.txn({
+    compare: [],
+    success: [
+      { kind: 'range', key: KEYS.token(''), prefix: true },
+      { kind: 'range', key: KEYS.tokenLife(''), prefix: true, keysOnly: true },
+    ],
+  });
+  const [records = [], lives = []] = responses.map((found) => (found.kind === 'range' ? found.kvs : []));
+  const live = new Set(lives.map(({ key }) => key.slice(KEYS.tokenLife('').length)));
+  return records.flatMap(({ key, value }) => {
+    const id = key.slice(KEYS.token('').length);
+    const record = parseValue(tokenRecord, value);
+    return record === undefined ? [] : [{ id, record, expired: !live.has(id) }];
+  });
 }
 
 function removal(id: string): readonly Op[] {

@@ -86,16 +86,7 @@ export function rotationController(deps: RotationDeps): Controller {
     if (mark !== wait.mark) wait = { mark, sinceMs: nowMs };
     if (waitsFor === undefined || nowMs - wait.sinceMs < STUCK_MS) return [];
     const names = waitsFor.nodes.map((id) => nameOf(view, id)).join(', ');
-    return [
-      {
-        code: 'rotation.stuck',
-        state: 'waiting',
-        summary: `the change of the cluster key waits${names === '' ? '' : ` for ${names}`}`,
-        evidence: `phase ${rotation?.phase ?? 'unknown'}: ${waitsFor.reason}`,
-        endedBy:
-          'repair the named nodes (node-agent status on them), or turn them off: the change does not wait for those',
-      },
-    ];
+    return [stuckCondition(rotation, names, waitsFor.reason)];
   }
 
   return {
@@ -137,6 +128,17 @@ export function rotationController(deps: RotationDeps): Controller {
         return { conditions: stuck(view, result, nowMs), againMs: ACTIVE_MS };
       }
     },
+  };
+}
+
+function stuckCondition(rotation: Rotation | undefined, names: string, reason: string): FoundCondition {
+  return {
+    code: 'rotation.stuck',
+    state: 'waiting',
+    summary: `the change of the cluster key waits${names === '' ? '' : ` for ${names}`}`,
+    evidence: `phase ${rotation?.phase ?? 'unknown'}: ${reason}`,
+    endedBy:
+      'repair the named nodes (node-agent status on them), or turn them off: the change does not wait for those',
   };
 }
 

@@ -77,17 +77,14 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const clones = createClones({ instance, file: path.join(paths.state, 'duplicate.json'), log, now });
   const hints = createHints(now, random);
   const keyring = createKeyring();
-  let seen: ChannelSelf | undefined;
-  let current: View | undefined;
-  let known: ReadonlySet<string> = new Set();
-  let voters: readonly string[] = [];
-  let port = 0;
+  const last: LastPass = { known: new Set(), voters: [], port: 0 };
   const keys = (view: View): readonly DiscoveryKey[] => {
     const key = view.get('clusterKey');
     return key === undefined || deps.silent?.() ? [] : keyring(keysInUse(key));
   };
   // The keys as of now, not of the last pass: a rotation continues when the resource has them.
   const self = (): ChannelSelf | undefined => {
+    const { seen, current } = last;
     if (seen === undefined || current === undefined) return undefined;
     const [newest, ...others] = keys(current);
     if (newest === undefined) return { ...seen, keys: [] };
@@ -103,12 +100,12 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     metOurself: clones.met,
     toldDuplicate: (address, by) => rumours.heard(address, by),
     admit: (peer) => cards.admit(peer),
-    isKnown: (address) => known.has(address),
+    isKnown: (address) => last.known.has(address),
   });
   const rumours = createRumours({
     now,
-    voters: () => voters,
-    look: (address) => void channel.call({ address, port }, 'card', {}),
+    voters: () => last.voters,
+    look: (address) => void channel.call({ address, port: last.port }, 'card', {}),
     believed: clones.told,
   });
   const presence = createPresence(() => channel);
@@ -135,34 +132,11 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     machine: async () => machineOf(await machineIds(paths.state)),
     asked: () => ({ ...cards.asked(), graceMs: deps.graceMs?.() ?? GRACE_MS }),
   });
-  const channelController: Controller = {
-    name: 'peer-channel',
-    inputs: ['facts', 'clusterKey', 'ownCard', 'registry', 'consensus', 'cards'],
-    outputs: [],
-    whileHalted: true,
-    async reconcile(view): Promise<Outcome> {
-      current = view;
-      seen = selfFrom(view, keys(view));
-      const wanted = view.get('facts')?.settings.settings?.discovery.port;
-      known = new Set(
-        (view.get('cards') ?? []).flatMap(({ card, address = '' }) => [...card.addresses, address]),
-      );
-      voters = view.get('consensus')?.lastVoters ?? voters;
-      if (seen === undefined || wanted === undefined || seen.keys.length === 0) {
-        await channel.stop();
-        return {};
-      }
-      port = wanted;
-      await channel.start(port);
-      return { againMs: LOOK_MS };
-    },
-    close: () => channel.stop(),
-  };
   return {
     controllers: [
       linksController(),
       clonesController(clones),
-      channelController,
+      channelController(channel, keys, last),
       beaconController({ log, now, random, instance, refusals, hints, keys, moreJoins: deps.moreJoins }),
       knocksController(),
       ownCard,
@@ -174,6 +148,47 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     clones,
     past,
     instance,
+  };
+}
+
+/** What the channel needs between passes. Only its controller writes it. */
+interface LastPass {
+  current?: View;
+  seen?: ChannelSelf | undefined;
+  /** Addresses of the nodes whose cards we have. */
+  known: ReadonlySet<string>;
+  voters: readonly string[];
+  port: number;
+}
+
+/** Keeps the channel listening while the node has an identity, a port and a key. */
+function channelController(
+  channel: PeerChannel,
+  keys: (view: View) => readonly DiscoveryKey[],
+  last: LastPass,
+): Controller {
+  return {
+    name: 'peer-channel',
+    inputs: ['facts', 'clusterKey', 'ownCard', 'registry', 'consensus', 'cards'],
+    outputs: [],
+    whileHalted: true,
+    async reconcile(view): Promise<Outcome> {
+      last.current = view;
+      last.seen = selfFrom(view, keys(view));
+      const wanted = view.get('facts')?.settings.settings?.discovery.port;
+      last.known = new Set(
+        (view.get('cards') ?? []).flatMap(({ card, address = '' }) => [...card.addresses, address]),
+      );
+      last.voters = view.get('consensus')?.lastVoters ?? last.voters;
+      if (last.seen === undefined || wanted === undefined || last.seen.keys.length === 0) {
+        await channel.stop();
+        return {};
+      }
+      last.port = wanted;
+      await channel.start(last.port);
+      return { againMs: LOOK_MS };
+    },
+    close: () => channel.stop(),
   };
 }
 

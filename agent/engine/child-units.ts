@@ -87,18 +87,7 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
     async stop(name, timeoutMs) {
       const record = await load(name);
       if (record === undefined || !children.isRunning(record)) return;
-      children.sendSignal(record, 'SIGTERM');
-      const ended = await gone(record, timeoutMs);
-      if (ended) return;
-      children.sendSignal(record, 'SIGKILL');
-      if (!(await gone(record, 5_000))) {
-        throw new AgentError({
-          code: 'unit.stop',
-          exit: 'internal',
-          message: `${name} (pid ${record.pid}) does not exit`,
-          fix: 'look for a disk that does not respond: dmesg',
-        });
-      }
+      await terminate(name, record, timeoutMs);
     },
 
     async observe(name) {
@@ -154,6 +143,21 @@ export function digestOfConfig(...parts: readonly string[]): string {
   const hash = createHash('sha256');
   for (const part of parts) hash.update(`${part.length}:`).update(part);
   return hash.digest('hex').slice(0, 32);
+}
+
+async function terminate(name: UnitName, record: Record, timeoutMs: number): Promise<void> {
+  children.sendSignal(record, 'SIGTERM');
+  const ended = await gone(record, timeoutMs);
+  if (ended) return;
+  children.sendSignal(record, 'SIGKILL');
+  if (!(await gone(record, 5_000))) {
+    throw new AgentError({
+      code: 'unit.stop',
+      exit: 'internal',
+      message: `${name} (pid ${record.pid}) does not exit`,
+      fix: 'look for a disk that does not respond: dmesg',
+    });
+  }
 }
 
 async function gone(record: Record, timeoutMs: number): Promise<boolean> {

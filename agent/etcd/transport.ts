@@ -81,13 +81,7 @@ export function createTransport({ endpoints, tls, clusterId, timeoutMs }: EtcdCl
       return { connection, origin: await connection.origin };
     } catch (cause) {
       drop(endpoint, connection);
-      throw new EtcdError({
-        code: 'etcd.permission',
-        message: 'the certificate files or the endpoint of etcd are not usable',
-        evidence: `${endpoint}: ${(cause as Error).message}`,
-        cause,
-        elsewhere: 'any',
-      });
+      throw unusable(endpoint, cause);
     }
   };
   const check = (answer: Fields, endpoint: string): Fields => {
@@ -187,6 +181,16 @@ function noCertificate(endpoint: string): EtcdError {
     code: 'etcd.unreachable',
     message: 'there are no certificates for etcd yet',
     evidence: endpoint,
+  });
+}
+
+function unusable(endpoint: string, cause: unknown): EtcdError {
+  return new EtcdError({
+    code: 'etcd.permission',
+    message: 'the certificate files or the endpoint of etcd are not usable',
+    evidence: `${endpoint}: ${(cause as Error).message}`,
+    cause,
+    elsewhere: 'any',
   });
 }
 

@@ -84,26 +84,10 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
     for (const one of current) await give(one);
   }
 
-  async function existing(signal?: AbortSignal): Promise<Interface | undefined> {
-    const now = await look(name, signal);
-    if (now === undefined) return undefined;
-    const driver = driverOf(now);
-    if (driver === undefined) throw taken(name, `it is of the kind ${now.kind ?? 'physical'}`);
-    if (driver === 'wireguard-go') {
-      const { code, stderr } = await wg(['show', name, 'public-key'], signal);
-      if (code !== 0) {
-        if ((await units.observe('wireguard')).state !== 'running') throw taken(name, stderr.trim());
-        await removeInterface({ name, units });
-        return await look(name, signal);
-      }
-    }
-    return now;
-  }
-
   return {
     ensure: (next, signal) =>
       exclusive(async () => {
-        let now = await existing(signal);
+        let now = await existing(name, units, signal);
         if (now?.addresses.some((address) => !next.isOurs(address))) {
           const { stdout } = await wg(['show', name, 'public-key'], signal);
           const strange = stdout.trim() !== next.publicKey && stdout.trim() !== '(none)';
@@ -159,6 +143,22 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         await made.remove();
       }),
   };
+}
+
+async function existing(name: string, units: Units, signal?: AbortSignal): Promise<Interface | undefined> {
+  const now = await look(name, signal);
+  if (now === undefined) return undefined;
+  const driver = driverOf(now);
+  if (driver === undefined) throw taken(name, `it is of the kind ${now.kind ?? 'physical'}`);
+  if (driver === 'wireguard-go') {
+    const { code, stderr } = await wg(['show', name, 'public-key'], signal);
+    if (code !== 0) {
+      if ((await units.observe('wireguard')).state !== 'running') throw taken(name, stderr.trim());
+      await removeInterface({ name, units });
+      return await look(name, signal);
+    }
+  }
+  return now;
 }
 
 async function wg(words: readonly string[], signal?: AbortSignal): Promise<programs.Ended> {

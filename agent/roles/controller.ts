@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
+import type { Controller, Outcome, View } from '../engine/controller.ts';
 import type { RoleState } from '../engine/resources.ts';
 import type { Units } from '../engine/units.ts';
 import type { EtcdClient } from '../etcd/types.ts';
@@ -17,7 +17,7 @@ import type { ServiceAddresses } from './role-lease.ts';
 import { createSeat, type Seat } from './seat.ts';
 import type { StateKeepers } from './state-keeper.ts';
 import { followRoles } from './watch.ts';
-import { RESIGNED_ENDED_BY, worldOf } from './world.ts';
+import { RESIGNED_ENDED_BY, type World, worldOf } from './world.ts';
 
 interface RolesDeps {
   /** Of the whole cluster, see `createClusterClient`. */
@@ -67,18 +67,9 @@ export function createRoles(deps: RolesDeps): RolesController {
   const ages = createAges<RoleState>(({ role }) => role);
   let nudge = () => {};
 
-  /** Clean up after a killed agent first, since the role may be elsewhere by now. */
-  const cleanUp = async (): Promise<void> => {
-    await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
-    for (const role of roles) {
-      await createEffects({ ...deps, role, address: undefined, time }).stop(0);
-    }
-    clean = true;
-  };
-
   const keeperOf = (role: Role) => deps.states?.keeperOf(role);
 
-  const seatsFor = (world: NonNullable<ReturnType<typeof worldOf>>): readonly Seat[] =>
+  const seatsFor = (world: World): readonly Seat[] =>
     roles.map((role) =>
       createSeat({
         role,
@@ -107,7 +98,8 @@ export function createRoles(deps: RolesDeps): RolesController {
     outputs: ['roles'],
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
-      if (!clean) await cleanUp();
+      if (!clean) await cleanUp(deps, roles, time);
+      clean = true;
       const { uuid } = view.get('consensus')?.genesis ?? {};
       if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
       const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
@@ -132,15 +124,9 @@ export function createRoles(deps: RolesDeps): RolesController {
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
       }
-      const held = world.holders;
-      const states = roles.map((role, index): RoleState => {
-        const holder = held.find((entry) => entry.role === role.name);
-        const own = results[index]?.state ?? { role: role.name, state: 'waiting', ...world.why };
-        const elsewhere = holder && { holder: holder.id, fence: holder.fence, address: holder.address };
-        const replica = keeperOf(role)?.state();
-        if (own.holder === undefined) return { ...elsewhere, ...own };
-        return replica === undefined ? own : { ...own, replica };
-      });
+      const states = roles.map((role, index) =>
+        stateOf(role, world, results[index]?.state, keeperOf(role)?.state()),
+      );
       const kept = roles.flatMap((role) => keeperOf(role)?.conditions() ?? []);
       const told = roles.flatMap((role, index) =>
         results[index]?.state.state === 'holding' ? (role.conditions?.() ?? []) : [],
@@ -150,11 +136,7 @@ export function createRoles(deps: RolesDeps): RolesController {
       const next = Math.min(...results.map(({ againMs }) => againMs), longestMs);
       return {
         outputs: { roles: ages(states, clock.monotonicMs()) },
-        conditions: [
-          ...results.flatMap(({ conditions }): readonly FoundCondition[] => conditions),
-          ...kept,
-          ...told,
-        ],
+        conditions: [...results.flatMap(({ conditions }) => conditions), ...kept, ...told],
         againMs: next,
       };
     },
@@ -166,6 +148,28 @@ export function createRoles(deps: RolesDeps): RolesController {
       if (following !== undefined) await settled(withDeadline(following, 2_000, time));
     },
   };
+}
+
+/** Clean up after a killed agent first, since the role may be elsewhere by now. */
+async function cleanUp(deps: RolesDeps, roles: readonly Role[], time: Time): Promise<void> {
+  await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
+  for (const role of roles) {
+    await createEffects({ ...deps, role, address: undefined, time }).stop(0);
+  }
+}
+
+/** What this node decided, with the holder from the registry or, on the holder, the state of the copies. */
+function stateOf(
+  role: Role,
+  world: World,
+  decided: RoleState | undefined,
+  replica: RoleState['replica'],
+): RoleState {
+  const holder = world.holders.find((entry) => entry.role === role.name);
+  const own = decided ?? { role: role.name, state: 'waiting', ...world.why };
+  const elsewhere = holder && { holder: holder.id, fence: holder.fence, address: holder.address };
+  if (own.holder === undefined) return { ...elsewhere, ...own };
+  return replica === undefined ? own : { ...own, replica };
 }
 
 const OTHER_CLUSTER: Obstacle = {

@@ -50,19 +50,10 @@ export interface Seat {
   decide(world: World): Seated;
 }
 
-export function createSeat({
-  role,
-  world,
-  instance,
-  client,
-  time,
-  log,
-  effects,
-  changed,
-  ...rest
-}: SeatDeps): Seat {
+export function createSeat(deps: SeatDeps): Seat {
+  const { role, world, instance, client, time, log, effects, changed } = deps;
   const paceOf = ({ leaseSeconds, slack }: Pick<World, 'leaseSeconds' | 'slack'>): Pace => ({
-    timing: rest.timing ?? timingOf(leaseSeconds),
+    timing: deps.timing ?? timingOf(leaseSeconds),
     slack,
   });
   let { timing } = paceOf(world);
@@ -137,9 +128,7 @@ export function createSeat({
           sighting,
           fence: tenure.fence,
           move: move && { to: move.to, revision: move.revision, isAccepted: move.answer === 'ready' },
-          turnMs:
-            turnMs({ role: role.name, me: now.me, voters: now.voters, alive: now.alive, former }) +
-            apartMs(now.me, apartOf(now.workloads[role.name]), now.holders),
+          turnMs: delayMs(role, now, former),
           backoffUntilMs,
           lastFault,
           lastTryMs,
@@ -151,23 +140,35 @@ export function createSeat({
       if (decision.act === 'take') void attempt(decision.silent);
       if (decision.act === 'resign') void tenure.resign(decision.reason ?? 'it may no longer run here');
       return {
-        state: stateOf(decision, now.me),
+        state: stateOf(role, decision, tenure, now.me, address),
         ...(move?.to === now.me && move.answer === undefined ? { answer: answerOf(may, decision) } : {}),
         conditions: conditionsOf(role.name, decision),
         againMs: decision.atMs === undefined ? 30_000 : Math.max(10, decision.atMs - nowMs),
       };
     },
   };
+}
 
-  function stateOf({ state, reason, endedBy }: Decision, me: string): RoleState {
-    const ours = tenure.state === 'holding' || tenure.state === 'stopping';
-    return {
-      role: role.name,
-      state,
-      ...(reason === undefined ? {} : { reason, endedBy }),
-      ...(ours ? { holder: me, fence: tenure.fence, ...(address === undefined ? {} : { address }) } : {}),
-    };
-  }
+function stateOf(
+  role: Role,
+  { state, reason, endedBy }: Decision,
+  tenure: Tenure,
+  me: string,
+  address: string | undefined,
+): RoleState {
+  const ours = tenure.state === 'holding' || tenure.state === 'stopping';
+  return {
+    role: role.name,
+    state,
+    ...(reason === undefined ? {} : { reason, endedBy }),
+    ...(ours ? { holder: me, fence: tenure.fence, ...(address === undefined ? {} : { address }) } : {}),
+  };
+}
+
+/** How long this node leaves a free role to better candidates. */
+function delayMs({ name }: Role, world: World, former: string | undefined): number {
+  const { me, voters, alive, workloads, holders } = world;
+  return turnMs({ role: name, me, voters, alive, former }) + apartMs(me, apartOf(workloads[name]), holders);
 }
 
 function apartOf(settings: World['workloads'][Role['name']]): readonly string[] {

@@ -74,11 +74,9 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
   const waiting = new Map<number, Waiting>();
   const streams = new Map<number, (record: unknown) => void>();
   const reader = createFrameReader();
+  const take = createDispatcher(waiting, streams);
   const end = new AbortController();
   let lastSeq = 0;
-  /** The header whose body is the next value. */
-  let header: { readonly seq: number } | undefined;
-  let afterError = false;
   let socket: tcp.Tcp | undefined;
 
   const close = (reason: string, cause?: unknown) => {
@@ -89,29 +87,6 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
     for (const { fail } of waiting.values()) fail(error);
     waiting.clear();
     streams.clear();
-  };
-
-  const take = (value: unknown) => {
-    if (header !== undefined) {
-      const { seq } = header;
-      header = undefined;
-      const caller = waiting.get(seq);
-      if (caller !== undefined) caller.settle('', value);
-      else streams.get(seq)?.(value);
-      return;
-    }
-    const seq = numberOf(field(value, 'Seq'));
-    const error = textOf(field(value, 'Error'), 16_384);
-    if (seq === undefined || error === undefined) {
-      // Some commands send their empty body after an error as well, others do not; no body looks like a header.
-      if (!afterError) throw new Error('an answer without Seq and Error');
-      afterError = false;
-      return;
-    }
-    const caller = waiting.get(seq);
-    afterError = error !== '';
-    if (error === '' && (caller === undefined || caller.answers)) header = { seq };
-    else caller?.settle(error, undefined);
   };
 
   socket = await tcp
@@ -128,13 +103,7 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
       onClose: (cause) => close('Serf has closed the connection', cause),
     })
     .catch((cause: unknown) => {
-      throw new AgentError({
-        code: 'gossip.rpc-unreachable',
-        exit: 'internal',
-        message: `Serf does not accept connections on ${host}:${port}`,
-        evidence: cause instanceof Error ? cause.message : String(cause),
-        cause,
-      });
+      throw unreachable(host, port, cause);
     });
 
   const call = (
@@ -169,13 +138,7 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
       });
       void clock.pause(limitMs, timer.signal).then(() => {
         if (timer.signal.aborted) return;
-        reject(
-          new AgentError({
-            code: 'gossip.rpc-timeout',
-            exit: 'internal',
-            message: `Serf has not answered ${command} within ${limitMs / 1000} s`,
-          }),
-        );
+        reject(timedOut(command, limitMs));
         // A late answer would be taken for a record of a stream.
         close(`Serf has not answered ${command}`);
       });
@@ -199,6 +162,56 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
     ended: end.signal,
     close: () => close('we have closed the connection to Serf'),
   };
+}
+
+/** Pairs each header with its body, and passes them to the caller or the stream with that sequence number. */
+function createDispatcher(
+  waiting: ReadonlyMap<number, Waiting>,
+  streams: ReadonlyMap<number, (record: unknown) => void>,
+): (value: unknown) => void {
+  /** The header whose body is the next value. */
+  let header: { readonly seq: number } | undefined;
+  let afterError = false;
+  return (value: unknown) => {
+    if (header !== undefined) {
+      const { seq } = header;
+      header = undefined;
+      const caller = waiting.get(seq);
+      if (caller !== undefined) caller.settle('', value);
+      else streams.get(seq)?.(value);
+      return;
+    }
+    const seq = numberOf(field(value, 'Seq'));
+    const error = textOf(field(value, 'Error'), 16_384);
+    if (seq === undefined || error === undefined) {
+      // Some commands send their empty body after an error as well, others do not; no body looks like a header.
+      if (!afterError) throw new Error('an answer without Seq and Error');
+      afterError = false;
+      return;
+    }
+    const caller = waiting.get(seq);
+    afterError = error !== '';
+    if (error === '' && (caller === undefined || caller.answers)) header = { seq };
+    else caller?.settle(error, undefined);
+  };
+}
+
+function unreachable(host: string, port: number, cause: unknown): AgentError {
+  return new AgentError({
+    code: 'gossip.rpc-unreachable',
+    exit: 'internal',
+    message: `Serf does not accept connections on ${host}:${port}`,
+    evidence: cause instanceof Error ? cause.message : String(cause),
+    cause,
+  });
+}
+
+function timedOut(command: string, limitMs: number): AgentError {
+  return new AgentError({
+    code: 'gossip.rpc-timeout',
+    exit: 'internal',
+    message: `Serf has not answered ${command} within ${limitMs / 1000} s`,
+  });
 }
 
 function closed(message: string, cause?: unknown): AgentError {
