@@ -11,7 +11,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { loadavg } from 'node:os';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
-import type { ChannelSelf } from '../agent/discovery/channel/channel.ts';
+import type { ChannelSelf } from '../agent/discovery/channel/types.ts';
 import { identityOf, keyOf, RANGE, signedOf, startPeer } from '../agent/discovery/testing/peers.ts';
 import type { View } from '../agent/engine/controller.ts';
 import { startRig } from '../agent/etcd/testing/rig.ts';

@@ -1,6 +1,7 @@
 import * as pulumi from '@pulumi/pulumi';
 import { files, thisMachine, tryRun } from '../build/host.ts';
-import { loadInventory, type Machine } from '../build/rollout/inventory.ts';
+import { loadInventory } from '../build/rollout/inventory.ts';
+import type { Machine } from '../build/rollout/machine.ts';
 import { hostKeyAlias } from '../build/rollout/ssh-config.ts';
 import type { Connection } from './on-node.ts';
 

@@ -101,9 +101,9 @@ test('imports go down from room to room', () => {
   assert.deepEqual([...needed].sort(), allowed.sort(), 'an exception that nobody needs');
 });
 
-test('no file imports itself by way of others, types excepted', () => {
+test('no file imports itself by way of others, not even for types', () => {
   const files = globSync(SOURCES, { cwd: ROOT }).filter(isSource);
-  const imports = new Map(files.map((file) => [file, valuesFrom(file)]));
+  const imports = new Map(files.map((file) => [file, importsOf(file)]));
   // What imports nothing that is left cannot be part of a circle.
   for (let before = Number.POSITIVE_INFINITY; imports.size < before; ) {
     before = imports.size;
@@ -112,11 +112,7 @@ test('no file imports itself by way of others, types excepted', () => {
   assert.deepEqual([...imports.keys()], []);
 });
 
-/** The files of which a file imports more than types. */
-function valuesFrom(file: string): string[] {
+function importsOf(file: string): string[] {
   const text = readFileSync(path.join(ROOT, file), 'utf8');
-  const found = [...text.matchAll(/^(?:import|export)\s([^;]*?)from '(\.[^']+\.ts)'/gm)];
-  return found
-    .filter(([, what = '']) => !/^type\s|^\{(\s*type \w+( as \w+)?,?)+\s*\}\s*$/.test(what))
-    .map(([, , name = '']) => path.join(path.dirname(file), name));
+  return [...text.matchAll(IMPORT)].map(([, name = '']) => path.join(path.dirname(file), name));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Called } from '../discovery/channel/channel.ts';
+import type { Called } from '../discovery/channel/types.ts';
 import type { Outcome, View } from '../engine/controller.ts';
 import { IDS, sceneCard } from '../testing/scene.ts';
 import { createEviction } from './eviction.ts';

@@ -18,7 +18,7 @@ import type { Events } from '../events/recorder.ts';
 import { caKeysOf, gossipKeys, keyInForce, keysInUse } from '../identity/key-uses.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { Log } from '../log.ts';
-import type { KeyChange } from '../workloads/key-change.ts';
+import type { KeyChange } from '../workloads/workload.ts';
 
 interface KeyChangeDeps {
   readonly state: string;

@@ -1,7 +1,8 @@
 import * as assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { sightOf } from '../genesis/testing/sight.ts';
-import { type ConditionFacts, conditionsOf } from './conditions.ts';
+import type { ConditionFacts } from './condition-facts.ts';
+import { conditionsOf } from './conditions.ts';
 
 const genesis = { uuid: 'u1', founder: 'a', signature: '' };
 const member = (name: string) => ({ id: name, name, peerUrls: [], clientUrls: [], learner: false });

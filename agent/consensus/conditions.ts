@@ -1,35 +1,10 @@
 import type { FoundCondition } from '../engine/controller.ts';
-import type { UnitState } from '../engine/units.ts';
-import type { EtcdMember } from '../etcd/types.ts';
 import { carriersOf, neededFor } from '../genesis/birth.ts';
-import type { Durable } from '../genesis/durable.ts';
-import type { FoundingView } from '../genesis/founding.ts';
-import type { Sight } from '../genesis/genesis.ts';
+import type { Sight } from '../genesis/sight.ts';
+import type { ConditionFacts } from './condition-facts.ts';
 import { database, snapshots, versions } from './data-conditions.ts';
-import { type JoiningStep, mayBegin } from './joining.ts';
+import { mayBegin } from './joining.ts';
 import { held } from './old-data.ts';
-import type { SnapshotState } from './snapshot-keeper.ts';
-
-/** What the conditions are made of. */
-export interface ConditionFacts {
-  readonly durable: Durable;
-  readonly sight: Sight;
-  readonly founding: FoundingView;
-  readonly joining: JoiningStep;
-  readonly unit: UnitState;
-  readonly meshReady: boolean;
-  readonly quorum: boolean;
-  /** Monotonic ms since when there is no quorum. */
-  readonly quorumLostMs?: number | undefined;
-  readonly members: readonly EtcdMember[];
-  readonly alarms: readonly string[];
-  readonly snapshot?: SnapshotState | undefined;
-  readonly nameOf: (id: string) => string;
-  /** Id to version of etcd, of the nodes of our cluster. */
-  readonly versions: ReadonlyMap<string, string>;
-  readonly peerPort: number;
-  readonly clientPort: number;
-}
 
 /** A change of leaders is shorter. */
 const BLINK_MS = 5_000;

@@ -1,5 +1,5 @@
 import type { FoundCondition } from '../engine/controller.ts';
-import type { ConditionFacts } from './conditions.ts';
+import type { ConditionFacts } from './condition-facts.ts';
 import { seriesOf } from './membership.ts';
 
 /** What is wrong with etcd's data and releases, in the operator's words. Pure. */

@@ -1,7 +1,7 @@
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { endpointsOf } from './cluster-look.ts';
-import type { MemberInputs } from './member-step.ts';
+import type { MemberInputs } from './member-inputs.ts';
 
 export const ASKED_AT_ONCE = 8;
 

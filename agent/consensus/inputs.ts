@@ -5,7 +5,7 @@ import type { SightInputs } from '../genesis/sight.ts';
 import type { Identity } from '../identity/identity.ts';
 import { caKeysOf } from '../identity/key-uses.ts';
 import { usualTimers } from '../timers/resource.ts';
-import type { MemberInputs } from './member-step.ts';
+import type { MemberInputs } from './member-inputs.ts';
 
 /** What consensus reads of the other resources. */
 export type Inputs = Omit<MemberInputs, 'nowMs' | 'present'> &

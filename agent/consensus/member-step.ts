@@ -1,6 +1,6 @@
-import type { Settings, StepName } from '../config/settings.ts';
+import type { StepName } from '../config/settings.ts';
 import type { PastState } from '../discovery/own-past.ts';
-import type { Genesis, Gossip, KnownCard, Mesh, Timers } from '../engine/resources.ts';
+import type { Genesis, Mesh } from '../engine/resources.ts';
 import type { UnitState } from '../engine/units.ts';
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
@@ -8,26 +8,13 @@ import { type ClusterLook, NOTHING_SEEN } from './cluster-look.ts';
 import { idBehind, otherEndpoints } from './endpoints.ts';
 import { type JoiningStep, mayBegin, ownMember, planJoining } from './joining.ts';
 import { markOf, type Wish } from './local-etcd.ts';
+import type { MemberInputs } from './member-inputs.ts';
 import { isTurn, sparesVoter } from './turn.ts';
 
 /**
  * What a node decides about its own etcd and its place in the cluster, without effects. A pass of member.ts asks
  * {@link whomToAsk}, looks at the cluster, and carries out the actions of {@link stepMember}.
  */
-
-export interface MemberInputs {
-  readonly self: string;
-  readonly settings: Settings;
-  readonly caKeys: readonly Uint8Array[];
-  readonly mesh: Mesh | undefined;
-  readonly timers: Timers;
-  readonly gossip: Gossip | undefined;
-  readonly cards: readonly KnownCard[];
-  readonly present: readonly string[];
-  readonly nowMs: number;
-  /** An operator makes the node leave: its wish takes precedence. */
-  readonly leaving: boolean;
-}
 
 /** Before the mesh has an address and there is a key for certificates, etcd cannot run here. */
 export type ReadyInputs = MemberInputs & { readonly mesh: Mesh & { readonly address: string } };

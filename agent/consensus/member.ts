@@ -18,12 +18,12 @@ import { GENESIS_KEY, uuidIn, wishKey } from './keys.ts';
 import { createLeaderDuties } from './leader-duties.ts';
 import { createLocalEtcd, type LocalEtcd, markOf, type Wish } from './local-etcd.ts';
 import { keepsSnapshots } from './maintenance.ts';
+import type { MemberInputs } from './member-inputs.ts';
 import {
   beginPass,
   type Greeting,
   isReady,
   type MemberAction,
-  type MemberInputs,
   type MemberState,
   NEW_MEMBER,
   type ReadyInputs,

@@ -1,6 +1,7 @@
 import type { Gossip, KnownCard } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
-import type { PeerChannel, Target } from './channel/channel.ts';
+import type { PeerChannel } from './channel/channel.ts';
+import type { Target } from './channel/types.ts';
 
 /** By what a node is found. */
 export interface NodesSeen {

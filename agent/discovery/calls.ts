@@ -1,5 +1,5 @@
 import type { Contact, KnownCard, Member } from '../engine/resources.ts';
-import type { Target } from './channel/channel.ts';
+import type { Target } from './channel/types.ts';
 
 /** What came of the calls to one `address port` so far. */
 export interface Attempts {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SignedCard } from '../engine/resources.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { answerCards, askForCards } from './card-exchange.ts';
-import type { Called, ChannelSelf, Peer } from './channel/channel.ts';
+import type { Called, ChannelSelf, Peer } from './channel/types.ts';
 import type { CardTable } from './known-cards.ts';
 import { cardOf, identityOf, keyOf, RANGE, signedOf, tableOf } from './testing/peers.ts';
 

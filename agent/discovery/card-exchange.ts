@@ -1,5 +1,5 @@
 import { cardHash } from './card.ts';
-import type { Called, ChannelSelf, Peer } from './channel/channel.ts';
+import type { Called, ChannelSelf, Peer } from './channel/types.ts';
 import {
   type CardTable,
   digestOf,

@@ -3,10 +3,11 @@ import { base58 } from '@scure/base';
 import * as z from 'zod';
 import { inNetwork } from '../../settings/ipv4.ts';
 import { LABEL } from '../config/settings.ts';
-import type { Card, SignedCard } from '../engine/resources.ts';
+import type { Card } from '../engine/resources.ts';
 import { sign, verify } from '../identity/ed25519.ts';
 import { decodeKey, type Identity } from '../identity/identity.ts';
 import { isForNewer } from '../records/records.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { hostKey } from './host-key.ts';
 import { isUsable } from './ip.ts';
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
-import type { Resources, SignedCard } from '../engine/resources.ts';
+import type { Resources } from '../engine/resources.ts';
 import { createLog } from '../log.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { createCards } from './cards.ts';
 import type { PeerChannel } from './channel/channel.ts';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import type { KnownCard, SignedCard } from '../engine/resources.ts';
+import type { KnownCard } from '../engine/resources.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { renewMac } from './card.ts';
 
 /** The newest believed card of each other node, by id. Never holds our own. */

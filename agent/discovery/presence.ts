@@ -1,5 +1,6 @@
-import type { Peer, PeerChannel } from './channel/channel.ts';
+import type { PeerChannel } from './channel/channel.ts';
 import type { Refused } from './channel/envelope.ts';
+import type { Peer } from './channel/types.ts';
 import { judge, type Standing } from './clones.ts';
 
 /** The run of each node that we have last talked to: a third node sees two machines with one identity first. */

@@ -1,6 +1,7 @@
 import type { StepName } from '../config/settings.ts';
 import type { ClusterKey } from '../identity/key-uses.ts';
 import type { Facts } from '../node/gather.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Lateness } from '../timers/choose.ts';
 
@@ -113,16 +114,6 @@ export interface Genesis {
   readonly ancestors?: readonly string[] | undefined;
   /** Ed25519 by the founder over the other fields, base64. */
   readonly signature: string;
-}
-
-/** A card as it travels and is stored. The exact bytes are what is signed: no canonical JSON is needed. */
-export interface SignedCard {
-  /** base64 of the card's JSON. */
-  readonly body: string;
-  /** Ed25519 by the node's identity, base64. */
-  readonly signature: string;
-  /** HMAC-SHA256 with the cluster key's `card` subkey, base64. */
-  readonly mac: string;
 }
 
 export interface KnownCard {

@@ -3,16 +3,13 @@ import type { Refusal } from '../discovery/refusals.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Condition } from '../node/status.ts';
 import type { Happening } from './event.ts';
-import { memberChanges } from './member-changes.ts';
+import { memberChanges, type NameOf } from './member-changes.ts';
 
 /** What is compared: the resources, and what else an operator would call a change. */
 export type Observed = Partial<Resources> & {
   readonly conditions?: readonly Pick<Condition, 'code' | 'summary' | 'state'>[];
   readonly refusals?: readonly Refusal[];
 };
-
-/** What a node is called in an event. */
-export type NameOf = (id: string) => string;
 
 /**
  * The events between two looks, in the order in which people would report them. The first look is compared with `{}`:

@@ -1,6 +1,8 @@
 import type { Gossip, Member } from '../engine/resources.ts';
-import type { NameOf } from './changes.ts';
 import type { Happening } from './event.ts';
+
+/** What a node is called in an event. */
+export type NameOf = (id: string) => string;
 
 /**
  * Events of members. While Serf is stopped or has just started, its list is incomplete: a restart of the agent must

@@ -22,9 +22,9 @@ import {
   type PromiseAnswer,
   type PromiseRequest,
   planGenesis,
-  type Sight,
 } from './genesis.ts';
 import { answerAdopt, heirsToDecline, type Meeting, type OwnCluster, planMeeting } from './meeting.ts';
+import type { Sight } from './sight.ts';
 import { withAdopted, withConfirmation, withFounded, withPromise } from './votes.ts';
 
 /** Carries out the decisions of genesis.ts and meeting.ts: asks other nodes over the peer channel and answers them. */

@@ -2,6 +2,7 @@ import type { Genesis } from '../engine/resources.ts';
 import { isConfirmed, majorityOf, roundOf, uuidOf } from './birth.ts';
 import { crowdOf } from './crowd.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
+import type { Sight } from './sight.ts';
 
 /**
  * How a cluster begins, without effects: Paxos (Lamport, "Paxos Made Simple") among the E expected nodes, where to
@@ -10,40 +11,6 @@ import type { Durable, FoundingPromise } from './durable.ts';
  * node promises one founder per round and votes only in rounds not below its promise. Unlike in Paxos a later
  * round brings a genesis of its own, since the founder of the earlier one may be dead, and only it can start etcd.
  */
-
-/** What a node sees when it decides. Times are monotonic ms of this agent. */
-export interface Sight {
-  readonly self: string;
-  readonly nowMs: number;
-  /** Since when others could be seen; time in which this agent did not come to look does not count. */
-  readonly startedMs: number;
-  readonly expect?: number | undefined;
-  readonly bootstrap: boolean;
-  /** Machines to join were named. */
-  readonly joins: boolean;
-  /** One of them has not been met. */
-  readonly unmetJoin?: boolean;
-  /** Ids of the other nodes that are here now, proven. */
-  readonly present: readonly string[];
-  /** A node with our key sends beacons but has not authenticated yet. */
-  readonly unproven?: boolean;
-  /** When each other node was last here. Never since the start: absent. */
-  readonly lastSeenMs: ReadonlyMap<string, number>;
-  /** When a node last came. */
-  readonly newestContactMs?: number | undefined;
-  /** Ids of all other nodes that we ever heard of and that have not left, here or not: cards are passed on and kept. */
-  readonly known: readonly string[];
-  /** When we last heard of a new one. */
-  readonly knownGrewMs?: number | undefined;
-  /** The geneses in verified cards of others. */
-  readonly sightings: readonly Sighting[];
-}
-
-export interface Sighting {
-  readonly genesis: Genesis;
-  /** Ids of the nodes whose newest card carries it, sorted. */
-  readonly carriers: readonly string[];
-}
 
 export type GenesisStep =
   | { readonly kind: 'none' }

@@ -4,8 +4,8 @@ import { identityFromSeed } from '../identity/identity.ts';
 import { signBirth, uuidOf } from './birth.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
-import type { Sight } from './genesis.ts';
 import { heirsToDecline, type OwnCluster, planMeeting } from './meeting.ts';
+import type { Sight } from './sight.ts';
 import { sightOf } from './testing/sight.ts';
 
 const [SELF, SECOND, CUT_OFF] = [1, 2, 3].map((byte) =>

@@ -1,7 +1,8 @@
 import type { Genesis } from '../engine/resources.ts';
 import { isConfirmed, majorityOf } from './birth.ts';
 import type { Durable } from './durable.ts';
-import { mayVote, type Sight, type Sighting } from './genesis.ts';
+import { mayVote } from './genesis.ts';
+import type { Sight, Sighting } from './sight.ts';
 
 /** What a node knows of its own cluster when it meets another one. */
 export interface OwnCluster {

@@ -1,7 +1,40 @@
 import type { Settings } from '../config/settings.ts';
 import type { Card, Contact, Genesis, Gossip, KnownCard, Mesh } from '../engine/resources.ts';
 import { isBirth } from './birth.ts';
-import type { Sight, Sighting } from './genesis.ts';
+
+/** What a node sees when it decides. Times are monotonic ms of this agent. */
+export interface Sight {
+  readonly self: string;
+  readonly nowMs: number;
+  /** Since when others could be seen; time in which this agent did not come to look does not count. */
+  readonly startedMs: number;
+  readonly expect?: number | undefined;
+  readonly bootstrap: boolean;
+  /** Machines to join were named. */
+  readonly joins: boolean;
+  /** One of them has not been met. */
+  readonly unmetJoin?: boolean;
+  /** Ids of the other nodes that are here now, proven. */
+  readonly present: readonly string[];
+  /** A node with our key sends beacons but has not authenticated yet. */
+  readonly unproven?: boolean;
+  /** When each other node was last here. Never since the start: absent. */
+  readonly lastSeenMs: ReadonlyMap<string, number>;
+  /** When a node last came. */
+  readonly newestContactMs?: number | undefined;
+  /** Ids of all other nodes that we ever heard of and that have not left, here or not: cards are passed on and kept. */
+  readonly known: readonly string[];
+  /** When we last heard of a new one. */
+  readonly knownGrewMs?: number | undefined;
+  /** The geneses in verified cards of others. */
+  readonly sightings: readonly Sighting[];
+}
+
+export interface Sighting {
+  readonly genesis: Genesis;
+  /** Ids of the nodes whose newest card carries it, sorted. */
+  readonly carriers: readonly string[];
+}
 
 /** Combines discovery, gossip and mesh into the input of genesis.ts, and remembers when each node was last present. */
 interface Observer {

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Settings } from '../config/settings.ts';
 import type { FoundCondition, View } from '../engine/controller.ts';
-import type { Member, SignedCard } from '../engine/resources.ts';
+import type { Member } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
 import { type ClusterKey, gossipKeys } from '../identity/key-uses.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { chooseAdvertise } from './advertise.ts';
 import { noAddress } from './conditions.ts';
 import type { SerfSettings } from './config.ts';

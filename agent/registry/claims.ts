@@ -1,8 +1,9 @@
 import type { Labels } from '../config/labels.ts';
 import type { FoundCondition } from '../engine/controller.ts';
-import type { Member, SignedCard } from '../engine/resources.ts';
+import type { Member } from '../engine/resources.ts';
 import type { Txn } from '../etcd/types.ts';
 import { KEYS } from '../records/keys.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import type { Registry } from './registry.ts';
 
 export interface Desired {

@@ -1,5 +1,5 @@
 import type { LabelChanges, Labels } from '../config/labels.ts';
-import type { SignedCard } from '../engine/resources.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import type { Agreement, Report } from '../timers/agree.ts';
 
 /** What stands in etcd below `/clusteros/v1/`. */

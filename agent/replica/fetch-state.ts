@@ -2,7 +2,7 @@ import { AgentError, isExpected } from '../errors.ts';
 import { textOf } from '../roles/deadline.ts';
 import { comparePositions, isRecovered, NOTHING, type Position } from './position.ts';
 import type { CommitRecord } from './record.ts';
-import type { RestoreDeps } from './restore.ts';
+import type { RestoreDeps } from './restore-deps.ts';
 import type { Link } from './sender.ts';
 import type { Generation, Store } from './store.ts';
 import type { Tree } from './tree.ts';

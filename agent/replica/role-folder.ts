@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import { files, folders, stillFiles } from '../host.ts';
-import type { Folder } from './restore.ts';
+import type { Folder } from './restore-deps.ts';
 import { chunkBytes } from './tree.ts';
 
 const NOTHING = new Uint8Array();

@@ -1,5 +1,6 @@
 import type { Scene } from '../api/view.ts';
-import type { Card, Member, SignedCard } from '../engine/resources.ts';
+import type { Card, Member } from '../engine/resources.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 
 /** Ids of a made-up cluster, in base58. */
 export const IDS = ['A', 'B', 'C', 'D'].map((letter) => letter.repeat(43)) as [

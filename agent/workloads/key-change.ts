@@ -1,16 +1,4 @@
-import type { Phase } from '../identity/key-uses.ts';
-import type { Workload } from './workload.ts';
-
-/** Absent without a rotation of the key. */
-type KeyPhase = Phase | undefined;
-
-export interface KeyChange {
-  /** The phase is that of the whole cluster; otherwise that of this node, which is not done with it yet. */
-  readonly everywhere: boolean;
-  readonly phase: KeyPhase;
-  /** The one in force here. */
-  readonly key: Buffer;
-}
+import type { KeyChange, Workload } from './workload.ts';
 
 /** A workload that is broken must not keep the cluster from its new key. */
 const LIMIT_MS = 45_000;
@@ -24,7 +12,10 @@ export function createKeyNews(
   workloads: readonly Pick<Workload, 'keyChanges'>[],
   nowMs: () => number,
 ): (change: KeyChange) => boolean {
-  let waits: { readonly phase: KeyPhase; readonly sinceMs: number } = { phase: undefined, sinceMs: 0 };
+  let waits: { readonly phase: KeyChange['phase']; readonly sinceMs: number } = {
+    phase: undefined,
+    sinceMs: 0,
+  };
   return (change) => {
     // Each of them hears of it.
     const ready = workloads.map((workload) => workload.keyChanges?.(change) ?? true);

@@ -3,10 +3,19 @@ import type { Settings } from '../config/settings.ts';
 import type { WorkloadName } from '../config/workloads.ts';
 import type { FoundCondition, View } from '../engine/controller.ts';
 import type { UnitSpec, Units } from '../engine/units.ts';
+import type { Phase } from '../identity/key-uses.ts';
 import type { Paths } from '../paths.ts';
 import type { RoleReport } from '../registry/registry.ts';
-import type { KeyChange } from './key-change.ts';
 import type { VersionNeeds } from './versions.ts';
+
+export interface KeyChange {
+  /** The phase is that of the whole cluster; otherwise that of this node, which is not done with it yet. */
+  readonly everywhere: boolean;
+  /** Absent without a rotation of the key. */
+  readonly phase: Phase | undefined;
+  /** The one in force here. */
+  readonly key: Buffer;
+}
 
 /**
  * Something that the cluster runs: on one machine at a time, or on every one. Add one to the array in `workloads.ts`,

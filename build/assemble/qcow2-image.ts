@@ -12,9 +12,9 @@ import { GRUB_STUB, grubMenu } from './disk/grub-config.ts';
 import { diskLayout, partitionTable } from './disk/partitions.ts';
 import { writeQcow2 } from './disk/qcow2.ts';
 import { FileSystemFull } from './ext4/allocate.ts';
+import type { AssembleOptions } from './options.ts';
 import { assertRoom, rootFileSystem } from './root-file-system.ts';
 import { type DiskImage, inOrder, shift } from './segments.ts';
-import type { AssembleOptions } from './targets.ts';
 
 /** zstd level: three quarters of the time of level 3, for 2 % more bytes. */
 const LEVEL = 1;

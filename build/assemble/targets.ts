@@ -7,21 +7,9 @@ import type { DiskIdentifiers } from './disk/identifiers.ts';
 import { assembleDocker } from './docker/docker-archive.ts';
 import { assembleIso } from './iso/iso-image.ts';
 import { LIVE_PROGRAMS } from './live/squashfs.ts';
+import type { AssembleOptions } from './options.ts';
 import { assembleQcow2, diskFiles } from './qcow2-image.ts';
-import type { RootTree } from './root-tree.ts';
 import { assembleUsb, bmapOf } from './usb/usb-image.ts';
-
-export interface AssembleOptions {
-  readonly plan: Plan;
-  readonly root: RootTree;
-  readonly ids: DiskIdentifiers;
-  /** Seconds since 1970. */
-  readonly epoch: number;
-  readonly workFolder: string;
-  readonly signal: AbortSignal;
-  /** In the target's own measure: bytes of a disk, of a layer. */
-  readonly onProgress?: (done: number, total: number) => void;
-}
 
 interface TargetRecipe {
   /** Comes behind the artifact's name, so that each target has a folder of its own. */

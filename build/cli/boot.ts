@@ -20,7 +20,8 @@ import {
 } from '../../qemu/shell.ts';
 import { attachConsole } from '../../qemu/terminal.ts';
 import { seconds } from '../../qemu/wait.ts';
-import { type Definition, loadDefinition } from '../definition/load.ts';
+import type { Definition } from '../definition/definition.ts';
+import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { clock, files, pasteable, thisMachine, tryRun } from '../host.ts';
 import { assertMayFill } from '../may-write.ts';

@@ -5,7 +5,8 @@ import { readClusterKey, readJoinToken, readPublicKeys } from '../../firstboot/s
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
 import { SEED_FORMATS, SEED_INTENT, type SeedFormat, writeVolume } from '../../firstboot/volume.ts';
 import { NO_LOGIN_BY_CERTIFICATE } from '../../settings/ssh-keys.ts';
-import { type Definition, loadDefinition } from '../definition/load.ts';
+import type { Definition } from '../definition/definition.ts';
+import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName } from '../file-systems.ts';
 import { pasteable, places } from '../host.ts';

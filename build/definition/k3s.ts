@@ -4,7 +4,7 @@ import { K3S_RELEASE } from '../../image-layers/k3s.ts';
 import { K3S_FOLDER } from '../../image-layers/k3s-files.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
-import type { Definition } from './load.ts';
+import type { Definition } from './definition.ts';
 import type { Architecture, LargeFile } from './plan.ts';
 
 const RELEASES = 'https://github.com/k3s-io/k3s/releases/download';

@@ -8,21 +8,9 @@ import { OperatorError } from '../errors.ts';
 import { files, places } from '../host.ts';
 import { secretByName, secretIn } from '../secrets.ts';
 import { crossChecks } from './cross-checks.ts';
+import type { DefinedFile, Definition } from './definition.ts';
 import { invalidDocument, readDocumentFile } from './invalid-document.ts';
 import { definitionSchema, type Settings } from './schema.ts';
-
-/** A definition without a mistake, every default filled in and every file read. */
-export interface Definition extends Omit<Settings, 'files'> {
-  readonly files: readonly DefinedFile[];
-  /** Where it came from, for messages: a path, or `the built-in default`. */
-  readonly origin: string;
-}
-
-interface DefinedFile {
-  readonly path: string;
-  readonly mode: number;
-  readonly text: string;
-}
 
 export const DEFINITION_NAME = 'cluster.yaml';
 const LARGEST_SOURCE = 1 << 20;

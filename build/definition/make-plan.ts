@@ -16,9 +16,9 @@ import { nearestWord, shown } from '../../settings/mistakes.ts';
 import { OperatorError } from '../errors.ts';
 import { hostMirrorOf, securityMirrorBeside } from './apt-sources.ts';
 import { BASES, type BaseProfile } from './bases.ts';
+import type { Definition } from './definition.ts';
 import type { HostFacts } from './host-facts.ts';
 import { k3sFiles, k3sVersionFile } from './k3s.ts';
-import type { Definition } from './load.ts';
 import { type AptSources, type Plan, TARGETS, type Target } from './plan.ts';
 import { sizeInBytes } from './size.ts';
 

@@ -2,7 +2,7 @@ import { unmet } from '../../agent/config/labels.ts';
 import { nearestWord } from '../../settings/mistakes.ts';
 import { OperatorError } from '../errors.ts';
 import { hostsIn } from './host-ranges.ts';
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 
 export interface Choice {
   /** Names, hosts, ranges of them, or groups. */

@@ -1,7 +1,7 @@
 import { OperatorError } from '../errors.ts';
 import { interrupted } from '../host.ts';
 import type { Detail, Progress } from '../progress.ts';
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 
 /** What became of one machine. An internal error is not an outcome: it ends the whole run. */
 export type Outcome<T> =

@@ -1,5 +1,5 @@
 import { OperatorError } from '../errors.ts';
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 
 interface FailedCall {
   readonly machine: Machine;

@@ -1,5 +1,4 @@
 import * as path from 'node:path';
-import type { Labels } from '../../agent/config/labels.ts';
 import { checkDocument } from '../../settings/check.ts';
 import type { Mistake, PlacedMistake } from '../../settings/mistakes.ts';
 import { readYaml } from '../../settings/yaml.ts';
@@ -7,20 +6,9 @@ import { invalidDocument, readDocumentFile } from '../definition/invalid-documen
 import { OperatorError } from '../errors.ts';
 import { files, thisMachine } from '../host.ts';
 import { hostsIn } from './host-ranges.ts';
+import type { Machine } from './machine.ts';
 import { type Group, type InventoryDocument, inventorySchema } from './schema.ts';
 import { jumpHostOf } from './ssh-config.ts';
-
-/** A host that answers on SSH, with all that the document says of it. */
-export interface Machine {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  readonly group?: string | undefined;
-  readonly user?: string | undefined;
-  readonly key?: string | undefined;
-  readonly jump?: string | undefined;
-  readonly labels: Labels;
-}
 
 export interface Inventory {
   readonly machines: readonly Machine[];

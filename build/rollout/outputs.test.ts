@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { failureOf } from './failure.ts';
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 import { groupedFailures, groupedOutputs } from './outputs.ts';
 
 test('equal answers are shown once, the most common one first', () => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { run } from '../host.ts';
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 import { sshConfig } from './ssh-config.ts';
 
 test('ssh takes the inventory first, and then the configuration of the operator', async (t) => {

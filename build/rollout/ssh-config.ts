@@ -1,4 +1,4 @@
-import type { Machine } from './inventory.ts';
+import type { Machine } from './machine.ts';
 
 /** A machine that accepts connections and then says nothing is given up after this many seconds. */
 const CONNECT_SECONDS = 10;

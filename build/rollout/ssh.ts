@@ -6,8 +6,9 @@ import { OperatorError } from '../errors.ts';
 import { files, imageStream, interrupted, thisMachine, tryRun } from '../host.ts';
 import type { Detail } from '../progress.ts';
 import { failureOf } from './failure.ts';
-import type { Inventory, Machine } from './inventory.ts';
+import type { Inventory } from './inventory.ts';
 import { shareJumpHosts } from './jump-hosts.ts';
+import type { Machine } from './machine.ts';
 import {
   PLAIN_SHELL,
   type RemoteProgram,

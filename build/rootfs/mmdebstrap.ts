@@ -1,7 +1,15 @@
 import * as path from 'node:path';
 import type { Plan } from '../definition/plan.ts';
 import { IN_OWN_NAMESPACES } from '../host.ts';
-import type { Making } from './packages.ts';
+
+export interface Making {
+  readonly plan: Plan;
+  /** Seconds since 1970. */
+  readonly epoch: number;
+  readonly packages: readonly string[];
+  /** The tree of the stage below, a tar file; undefined for the first one. */
+  readonly below: string | undefined;
+}
 
 /** Where one run of mmdebstrap works and what it leaves. Absolute paths. */
 export interface Places {

@@ -10,7 +10,7 @@ import type { Plan } from '../definition/plan.ts';
 import { OperatorError } from '../errors.ts';
 import { ENDS_WITH_US, files, proxy, run } from '../host.ts';
 import { type ArchiveState, readArchive } from './archive.ts';
-import { hookEnvironment, mmdebstrapArgv } from './mmdebstrap.ts';
+import { hookEnvironment, type Making, mmdebstrapArgv } from './mmdebstrap.ts';
 import { requireNamespaces } from './namespaces.ts';
 import { withWorkFolder } from './work-folder.ts';
 
@@ -84,15 +84,6 @@ async function stageOf(plan: Plan, archive: ArchiveState): Promise<Stage> {
   const own = plan.packages.filter(isOwn);
   if (own.length === 0) return { key, packages };
   return { key: keyOf({ below: key, packages: own }), packages: own, below: { key, packages } };
-}
-
-export interface Making {
-  readonly plan: Plan;
-  /** Seconds since 1970. */
-  readonly epoch: number;
-  readonly packages: readonly string[];
-  /** The tree of the stage below, a tar file; undefined for the first one. */
-  readonly below: string | undefined;
 }
 
 async function make(making: Making, folder: string, options: PackagesOptions): Promise<void> {

@@ -8,9 +8,9 @@ import { makeCard, parseCard, renewMac } from '../../agent/discovery/card.ts';
 import { createPeerChannel } from '../../agent/discovery/channel/channel.ts';
 import { createKeyring } from '../../agent/discovery/cluster-keys.ts';
 import { createRefusals } from '../../agent/discovery/refusals.ts';
-import type { SignedCard } from '../../agent/engine/resources.ts';
 import { identityFromSeed } from '../../agent/identity/identity.ts';
 import { createLog } from '../../agent/log.ts';
+import type { SignedCard } from '../../agent/records/signed-card.ts';
 
 export interface Imposture {
   /** Cluster key, base64. */

@@ -1,17 +1,5 @@
 import { createECDH, createHash, createPrivateKey, hkdfSync, type KeyObject } from 'node:crypto';
-import { certificate, name, type Signer } from './certificate.ts';
-
-/**
- * The cluster's certificate authority: every node derives the same key from the cluster key, so none of them
- * has to be asked, and none keeps it on disk.
- */
-export interface Authority {
-  readonly privateKey: KeyObject;
-  /** Key identifier of RFC 5280, 4.2.1.2 (1): SHA-1 of the public point. */
-  readonly keyId: Buffer;
-  /** The issuer's name in its certificates; differs for each cluster key. */
-  readonly subject: string;
-}
+import { type Authority, certificate, name, type Signer } from './certificate.ts';
 
 const ORDER = BigInt('0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551');
 const SCALAR_LABEL = 'clusteros/ca-p256-scalar/v1';

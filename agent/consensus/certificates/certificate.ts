@@ -1,7 +1,18 @@
-import { createHash, sign } from 'node:crypto';
+import { createHash, type KeyObject, sign } from 'node:crypto';
 import { parseIPv4 } from '../../../settings/ipv4.ts';
-import type { Authority } from './authority.ts';
 import * as der from './der.ts';
+
+/**
+ * The cluster's certificate authority: every node derives the same key from the cluster key, so none of them
+ * has to be asked, and none keeps it on disk.
+ */
+export interface Authority {
+  readonly privateKey: KeyObject;
+  /** Key identifier of RFC 5280, 4.2.1.2 (1): SHA-1 of the public point. */
+  readonly keyId: Buffer;
+  /** The issuer's name in its certificates; differs for each cluster key. */
+  readonly subject: string;
+}
 
 /** Clocks of machines without a battery may be decades off: a certificate is always valid. */
 const VALID = { from: new Date('2000-01-01T00:00:00Z'), to: new Date('2099-12-31T23:59:59Z') };

@@ -2,7 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import * as path from 'node:path';
 import type { CertificateFiles } from '../../engine/resources.ts';
 import { files } from '../../host.ts';
-import { type Authority, authorityCertificate } from './authority.ts';
+import { authorityCertificate } from './authority.ts';
+import type { Authority } from './certificate.ts';
 import { isBy, type LeafWish, mintLeaf, serves } from './leaf.ts';
 
 interface CertificatesWish extends LeafWish {

@@ -1,5 +1,6 @@
 import { p256 } from '@noble/curves/nist.js';
-import { type Authority, authorityCertificate } from './authority.ts';
+import { authorityCertificate } from './authority.ts';
+import type { Authority } from './certificate.ts';
 
 /**
  * The certificate that people import into their browsers. Its signature is deterministic (RFC 6979), which OpenSSL's is

@@ -6,8 +6,8 @@ import {
   randomBytes,
   X509Certificate,
 } from 'node:crypto';
-import { type Authority, pointOf } from './authority.ts';
-import { certificate, name } from './certificate.ts';
+import { pointOf } from './authority.ts';
+import { type Authority, certificate, name } from './certificate.ts';
 
 export interface LeafWish {
   readonly nodeId: string;

@@ -1,6 +1,7 @@
 import type { TestContext } from 'node:test';
 import { settingsSchema } from '../../config/settings.ts';
-import type { Peer, PeerChannel } from '../../discovery/channel/channel.ts';
+import type { PeerChannel } from '../../discovery/channel/channel.ts';
+import type { Peer } from '../../discovery/channel/types.ts';
 import { childUnits } from '../../engine/child-units.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import type { Consensus, Gossip, KnownCard, Mesh, Resources } from '../../engine/resources.ts';

@@ -1,8 +1,7 @@
-import type { SignedCard } from '../../engine/resources.ts';
 import { AgentError } from '../../errors.ts';
 import type { PskRequest } from '../../host/peer-tls.ts';
+import type { SignedCard } from '../../records/signed-card.ts';
 import { type CardVerdict, verifyCard } from '../card.ts';
-import type { ChannelDeps, ChannelSelf, Handler, Peer } from './channel.ts';
 import {
   decodeRequest,
   encodeAnswer,
@@ -13,6 +12,7 @@ import {
   type Refused,
   STOPPING,
 } from './envelope.ts';
+import type { ChannelDeps, ChannelSelf, Handler, Peer } from './types.ts';
 
 /** The only thing that a peer without the cluster key may ask for. */
 const ENROLMENT = 'enroll';

@@ -1,8 +1,8 @@
 import { peerTls } from '../../host.ts';
 import { judgePeer } from './answering.ts';
-import type { Called, CallOptions, ChannelDeps, Target } from './channel.ts';
 import { BODY_BYTES, decodeAnswer, encodeRequest, introduce, type Refused } from './envelope.ts';
 import { failureInWords, isKeyAlert } from './tls-refusals.ts';
+import type { Called, CallOptions, ChannelDeps, Target } from './types.ts';
 
 /** Refusals that say nothing about authentication: kept out of the log and the list. */
 const HARMLESS = new Set(['not-ready', 'self', 'unknown-kind', 'failed']);

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { SignedCard } from '../../engine/resources.ts';
 import { sign, verify } from '../../identity/ed25519.ts';
 import type { Identity } from '../../identity/identity.ts';
+import type { SignedCard } from '../../records/signed-card.ts';
 import { publicKeyIn } from '../card.ts';
 import type { Standing } from '../clones.ts';
 

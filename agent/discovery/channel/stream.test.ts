@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { identityOf, keyOf, startPeer } from '../testing/peers.ts';
-import type { Handler } from './channel.ts';
+import type { Handler } from './types.ts';
 
 const SIZE = { streamBytes: 2 ** 20 };
 

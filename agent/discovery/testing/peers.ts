@@ -1,10 +1,12 @@
 import type { TestContext } from 'node:test';
-import type { Card, SignedCard } from '../../engine/resources.ts';
+import type { Card } from '../../engine/resources.ts';
 import { type Identity, identityFromSeed } from '../../identity/identity.ts';
 import { wireguardKeys } from '../../identity/keys.ts';
 import { createLog } from '../../log.ts';
+import type { SignedCard } from '../../records/signed-card.ts';
 import { cardHash, makeCard } from '../card.ts';
-import { type ChannelDeps, type ChannelSelf, createPeerChannel, type Handler } from '../channel/channel.ts';
+import { createPeerChannel } from '../channel/channel.ts';
+import type { ChannelDeps, ChannelSelf, Handler } from '../channel/types.ts';
 import { createKeyring, type DiscoveryKey } from '../cluster-keys.ts';
 import type { CardTable } from '../known-cards.ts';
 import { createRefusals } from '../refusals.ts';

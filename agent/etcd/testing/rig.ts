@@ -2,11 +2,8 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import * as net from 'node:net';
 import type { TestContext } from 'node:test';
-import {
-  type Authority,
-  authorityCertificate,
-  authorityFrom,
-} from '../../consensus/certificates/authority.ts';
+import { authorityCertificate, authorityFrom } from '../../consensus/certificates/authority.ts';
+import type { Authority } from '../../consensus/certificates/certificate.ts';
 import { mintLeaf } from '../../consensus/certificates/leaf.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { createEtcdClient } from '../client.ts';

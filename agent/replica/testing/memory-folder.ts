@@ -1,4 +1,4 @@
-import type { Folder } from '../restore.ts';
+import type { Folder } from '../restore-deps.ts';
 import { dueFrom, type Source } from '../source.ts';
 import { type Change, chunkDigest } from '../tree.ts';
 

@@ -1,4 +1,5 @@
-import { type Authority, authorityFrom } from '../../consensus/certificates/authority.ts';
+import { authorityFrom } from '../../consensus/certificates/authority.ts';
+import type { Authority } from '../../consensus/certificates/certificate.ts';
 import { clusterSubkey } from '../../identity/keys.ts';
 
 /** Signs what nodes present to the LAN, and nothing that they present to each other. */

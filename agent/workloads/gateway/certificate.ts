@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { Authority } from '../../consensus/certificates/authority.ts';
+import type { Authority } from '../../consensus/certificates/certificate.ts';
 import { isFor, mint, type Subject } from '../../consensus/certificates/leaf.ts';
 
 const DAY_MS = 86_400_000;

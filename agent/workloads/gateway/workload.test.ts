@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { DEFAULT_SETTINGS, settingsSchema } from '../../config/settings.ts';
-import type { SignedCard } from '../../engine/resources.ts';
+import type { SignedCard } from '../../records/signed-card.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import type { NodeContext } from '../workload.ts';
 import { createGateway, expiry } from './workload.ts';

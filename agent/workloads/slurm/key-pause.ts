@@ -1,6 +1,5 @@
 import { clock } from '../../host.ts';
-import type { KeyChange } from '../key-change.ts';
-import type { RoleContext } from '../workload.ts';
+import type { KeyChange, RoleContext } from '../workload.ts';
 
 /** For all munges to change; a node that does not follow keeps the queue waiting no longer. */
 const LIMIT_MS = 60_000;

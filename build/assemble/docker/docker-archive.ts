@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { pack } from 'tar-stream';
 import manifest from '../../../package.json' with { type: 'json' };
 import { files } from '../../host.ts';
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 import { tarHeader } from '../tree/tar-header.ts';
 import { writeAt } from '../write-at.ts';
 import { configText, tagsOf } from './image-config.ts';

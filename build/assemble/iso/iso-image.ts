@@ -13,8 +13,8 @@ import { PARTITION_TYPES } from '../disk/partitions.ts';
 import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
 import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
+import type { AssembleOptions } from '../options.ts';
 import { wholeImage } from '../segments.ts';
-import type { AssembleOptions } from '../targets.ts';
 
 const MIB = 1024 * 1024;
 

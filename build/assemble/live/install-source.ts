@@ -7,8 +7,8 @@ import { biosBoot } from '../disk/bios-boot.ts';
 import { bootChain, makeEsp } from '../disk/esp.ts';
 import { GRUB_STUB } from '../disk/grub-config.ts';
 import { diskLayout, PARTITION_TYPES } from '../disk/partitions.ts';
+import type { AssembleOptions } from '../options.ts';
 import { type DiskImage, inOrder } from '../segments.ts';
-import type { AssembleOptions } from '../targets.ts';
 import { mapImage, type Stretch } from './image-map.ts';
 import { fatTables } from './tables.ts';
 

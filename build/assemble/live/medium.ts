@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import { files } from '../../host.ts';
 import type { EspFile } from '../disk/esp.ts';
 import { KERNEL_COMMAND_LINE } from '../disk/grub-config.ts';
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 import { initrdArchive } from './initrd.ts';
 
 /** How the initramfs finds the medium: `PARTUUID=...` or `LABEL=...`. */

@@ -1,4 +1,4 @@
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 
 /** Progress of a step that is a share of the whole, which is measured by the files of the system. */
 export function share(

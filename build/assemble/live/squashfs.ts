@@ -6,7 +6,7 @@
 import * as path from 'node:path';
 import { OperatorError } from '../../errors.ts';
 import { files, run } from '../../host.ts';
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 import { writeLiveTar } from './live-tar.ts';
 
 /** What mksquashfs adds to what it compresses: very little. On one processor its speed limits the build. */

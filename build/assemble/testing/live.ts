@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { planOf } from '../../rootfs/testing/archive.ts';
 import { diskIdentifiers } from '../disk/identifiers.ts';
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 import type { Tree } from '../tree/node.ts';
 import { EPOCH, file, folder, symlink } from './images.ts';
 

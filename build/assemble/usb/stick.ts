@@ -11,8 +11,8 @@ import { PARTITION_TYPES } from '../disk/partitions.ts';
 import type { Stretch } from '../live/image-map.ts';
 import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
 import { fatTables } from '../live/tables.ts';
+import type { AssembleOptions } from '../options.ts';
 import { type DiskImage, inOrder, shift } from '../segments.ts';
-import type { AssembleOptions } from '../targets.ts';
 
 const MIB = 1024 * 1024;
 const SECTOR = 512;

@@ -5,7 +5,7 @@ import { files } from '../../host.ts';
 import { mapImage } from '../live/image-map.ts';
 import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
-import type { AssembleOptions } from '../targets.ts';
+import type { AssembleOptions } from '../options.ts';
 import { stickImage, stickVolumes } from './stick.ts';
 import { zstdFile } from './zstd-file.ts';
 

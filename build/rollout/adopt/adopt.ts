@@ -4,7 +4,7 @@ import { OperatorError } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { Detail } from '../../progress.ts';
 import { FACTS_SCRIPT, type Facts, factsIn, sayingsIn } from '../facts.ts';
-import type { Machine } from '../inventory.ts';
+import type { Machine } from '../machine.ts';
 import { type Offer, offering, takenOf } from '../offer.ts';
 import type { RemoteResult, Ssh } from '../ssh.ts';
 import { STATUS_SCRIPT, statusIn } from '../status.ts';

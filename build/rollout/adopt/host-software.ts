@@ -3,7 +3,7 @@ import { AGENT_PATH } from '../../../image-layers/agent.ts';
 import type { BaseName, LayerUser } from '../../../image-layers/layer.ts';
 import { adoptedLayers } from '../../../image-layers/layers.ts';
 import { BASES } from '../../definition/bases.ts';
-import type { Definition } from '../../definition/load.ts';
+import type { Definition } from '../../definition/definition.ts';
 import { contentOf, portsOf } from '../../definition/make-plan.ts';
 import type { Plan } from '../../definition/plan.ts';
 

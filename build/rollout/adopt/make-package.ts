@@ -5,7 +5,7 @@ import type { BuiltAgent } from '../../agent/bundle.ts';
 import { digestOf } from '../../assemble/manifest.ts';
 import { closureDigest } from '../../cache/import-closure.ts';
 import { type Cache, keyOf } from '../../cache.ts';
-import type { Definition } from '../../definition/load.ts';
+import type { Definition } from '../../definition/definition.ts';
 import type { FoundFile } from '../../large-files.ts';
 import { writeDebianPackage } from './debian-package.ts';
 import { type HostSoftware, hostSoftware } from './host-software.ts';
