@@ -1,10 +1,10 @@
 /** The engines: what makes the root file system that the assembly takes, each with the same result. */
 
+import { probeAccelerator } from '../qemu/kvm.ts';
 import { nearestWord } from '../settings/mistakes.ts';
 import { TARGET_RECIPES } from './assemble/targets.ts';
 import type { Cache } from './cache.ts';
 import type { Plan } from './definition/plan.ts';
-import { probeAccelerator } from './doctor/kvm.ts';
 import { OperatorError } from './errors.ts';
 import { which } from './host.ts';
 import { buildWithPacker, type PackerOptions } from './render/engine.ts';

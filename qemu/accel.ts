@@ -1,5 +1,5 @@
-import { probeAccelerator } from '../build/doctor/kvm.ts';
 import type { Accelerator } from './argv.ts';
+import { probeAccelerator } from './kvm.ts';
 
 /** How machines run here: by KVM when it really runs a guest, else by emulation. `reason` is one clause. */
 export async function chooseAccelerator(

@@ -19,7 +19,7 @@ const ROOMS = [
   // What runs on it.
   ...['agent/workloads', 'agent/roles', 'agent/node-workloads', 'agent/replica'],
   // Operators, and the program.
-  ...['agent/orders', 'agent/api', 'agent/metrics', 'agent/reset.ts', 'agent/cluster', 'agent/console'],
+  ...['agent/orders', 'agent/api', 'agent/metrics', 'agent/cluster', 'agent/console'],
   ...['agent/daemon.ts', 'agent/cli', 'agent/main.ts'],
 
   // The builder.

@@ -154,7 +154,7 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'build/assemble/usb/zstd-file-thread.ts': 1,
       'build/cache/owner.ts': 1,
       'build/definition/host-facts.ts': 1,
-      'build/doctor/kvm.ts': 2,
+      'qemu/kvm.ts': 2,
       'build/doctor/programs.ts': 1,
       'build/host/places.ts': 2,
       'build/output.ts': 2,

@@ -3,7 +3,7 @@ import { runDaemon } from '../daemon.ts';
 import { AGAIN } from '../engine/controller.ts';
 import { clock, processes } from '../host.ts';
 import { createLog } from '../log.ts';
-import { finishReset } from '../reset.ts';
+import { finishReset } from '../orders/finish-reset.ts';
 import { serviceManager } from '../systemd.ts';
 import { VERSION } from '../version.ts';
 import type { Context, Options } from './context.ts';

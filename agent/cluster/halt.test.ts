@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import type { UnitName, Units } from '../engine/units.ts';
 import { createLog } from '../log.ts';
-import { type HaltReason, haltController } from './halt.ts';
+import { haltController } from './halt.ts';
 
 function halted(reason: () => HaltReason | undefined) {
   const running = new Set<UnitName>(['serf', 'etcd']);

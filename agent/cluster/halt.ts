@@ -1,14 +1,8 @@
-import type { Controller, FoundCondition } from '../engine/controller.ts';
+import type { Controller } from '../engine/controller.ts';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import type { Units } from '../engine/units.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
-
-/** Why a node must not participate in its cluster, and how to resolve it. */
-export interface HaltReason {
-  readonly code: string;
-  /** Absent where another part of the agent shows the condition. */
-  readonly condition?: FoundCondition;
-}
 
 interface HaltDeps {
   readonly units: Units;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import type { Resources } from '../engine/resources.ts';
 import { createStore } from '../engine/store.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { FoundCondition } from '../node/status.ts';
 import { scene as world } from '../testing/scene.ts';
-import type { HaltReason } from './halt.ts';
 import { createScene } from './scene.ts';
 
 const LEFT: HaltReason = {

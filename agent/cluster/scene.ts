@@ -1,5 +1,6 @@
 import { type ClusterView, viewOf } from '../api/view.ts';
 import type { Refusal } from '../discovery/refusals.ts';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Store } from '../engine/store.ts';
 import type { Observed } from '../events/changes.ts';
@@ -11,7 +12,6 @@ import { scrapeTargets, type TargetGroup } from '../metrics/targets.ts';
 import { conditionsOf, type FoundCondition, stateOf } from '../node/status.ts';
 import { VERSION } from '../version.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
-import type { HaltReason } from './halt.ts';
 import { RESOURCES } from './observe.ts';
 
 /** Everything that people and programs see of the cluster, as of the moment when they ask. */

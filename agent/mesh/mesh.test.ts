@@ -34,7 +34,7 @@ function reset(machine: Machine): void {
     CLUSTEROS_HOSTS_FILE: `${machine.folder}/hosts`,
   };
   const script = `
-    import { finishReset } from ${from('reset.ts')};
+    import { finishReset } from ${from('orders/finish-reset.ts')};
     import { createLog } from ${from('log.ts')};
     import { pathsFrom } from ${from('paths.ts')};
     import { requestReset } from ${from('orders/reset.ts')};

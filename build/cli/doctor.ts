@@ -1,9 +1,9 @@
 import { ensureHostPrograms } from '../../bin/host-programs.mjs';
 import { SetupError } from '../../bin/setup-error.mjs';
+import { type Accelerator, probeAccelerator } from '../../qemu/kvm.ts';
 import { cacheFolderOf } from '../cache.ts';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { humanSize } from '../definition/size.ts';
-import { type Accelerator, probeAccelerator } from '../doctor/kvm.ts';
 import { type PodsVerdict, probePods } from '../doctor/pods.ts';
 import { type ProgramReport, reportPrograms } from '../doctor/programs.ts';
 import { OperatorError } from '../errors.ts';

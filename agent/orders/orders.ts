@@ -12,14 +12,14 @@ import { AgentError } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
-import { afterRecovery } from '../orders/after-recovery.ts';
-import { createOperations } from '../orders/create.ts';
-import { findNode } from '../orders/find-node.ts';
-import type { Operations, RecoverWish } from '../orders/operations.ts';
 import type { Paths } from '../paths.ts';
 import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmDesk } from '../workloads/slurm/orders/orders.ts';
+import { afterRecovery } from './after-recovery.ts';
+import { createOperations } from './create.ts';
 import type { Departure } from './departure.ts';
+import { findNode } from './find-node.ts';
+import type { Operations, RecoverWish } from './operations.ts';
 
 interface OrderDeps {
   readonly store: Store<Resources>;

@@ -1,8 +1,8 @@
 import * as path from 'node:path';
 import type { Done } from '../engine/done.ts';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import { files } from '../host.ts';
 import type { Log } from '../log.ts';
-import type { HaltReason } from './halt.ts';
 
 interface DepartureDeps {
   readonly state: string;

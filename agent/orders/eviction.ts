@@ -1,8 +1,8 @@
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
+import type { HaltReason } from '../engine/halt-reason.ts';
 import type { KnownCard } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
-import type { HaltReason } from './halt.ts';
 
 interface Eviction {
   readonly controller: Controller;

@@ -1,12 +1,12 @@
-import { unitsFor } from './engine/choose-units.ts';
-import type { Log } from './log.ts';
-import { createMesh } from './mesh/mesh.ts';
-import { forgetAll } from './node-workloads/node-units.ts';
-import { isResetRequested, performReset } from './orders/reset.ts';
-import type { Environment, Paths } from './paths.ts';
-import { installed } from './workloads/installed.ts';
-import { portTable } from './workloads/ports.ts';
-import { NODE_WORKLOADS, ROLES } from './workloads/workloads.ts';
+import { unitsFor } from '../engine/choose-units.ts';
+import type { Log } from '../log.ts';
+import { createMesh } from '../mesh/mesh.ts';
+import { forgetAll } from '../node-workloads/node-units.ts';
+import type { Environment, Paths } from '../paths.ts';
+import { installed } from '../workloads/installed.ts';
+import { portTable } from '../workloads/ports.ts';
+import { NODE_WORKLOADS, ROLES } from '../workloads/workloads.ts';
+import { isResetRequested, performReset } from './reset.ts';
 
 const STOP_MS = 10_000;
 

@@ -1,9 +1,9 @@
 import * as path from 'node:path';
 import { z } from 'zod';
-import { cacheFolderOf } from '../cache.ts';
-import { OperatorError } from '../errors.ts';
-import { clock, files, thisMachine, tryRun } from '../host.ts';
-import { bootSector, GREETED_EXIT, probeArgv } from './boot-sector.ts';
+import { cacheFolderOf } from '../build/cache.ts';
+import { OperatorError } from '../build/errors.ts';
+import { clock, files, thisMachine, tryRun } from '../build/host.ts';
+import { bootSector, GREETED_EXIT, probeArgv } from './kvm-guest.ts';
 
 /** How machines run here, and why. */
 export interface Accelerator {
