@@ -1,6 +1,7 @@
 import { ask } from '../api/client.ts';
 import { asLastKnown, readLastKnown } from '../api/last-known.ts';
 import { countMembers } from '../api/member-counts.ts';
+import { leaderWords } from '../api/status-words.ts';
 import type { StatusDocument } from '../api/view.ts';
 import type { RoleView, WorkloadView } from '../api/work-view.ts';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
@@ -119,7 +120,7 @@ function quorumWords(consensus: NonNullable<StatusDocument['consensus']>): strin
     quorum ? 'yes' : 'NO',
     `voters ${votersAlive} of ${voters.length} answering`,
     ...(learners.length === 0 ? [] : [`${learners.length} learning`]),
-    leader === undefined ? 'no leader known' : `leader ${leader}`,
+    leaderWords(leader),
     ...alarms.map((alarm) => `alarm ${alarm}`),
   ].join(', ');
 }

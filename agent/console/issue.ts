@@ -1,4 +1,5 @@
 import { countMembers } from '../api/member-counts.ts';
+import { leaderWords } from '../api/status-words.ts';
 import type { StatusDocument } from '../api/view.ts';
 import type { Address } from '../host/network.ts';
 import { headline } from '../node/status.ts';
@@ -32,7 +33,7 @@ export function renderIssue(status: StatusDocument): string {
 function clusterLines({ cluster, consensus, members }: StatusDocument): string[] {
   if (consensus === undefined || cluster.uuid === undefined) return [];
   const { alive, all } = countMembers(members);
-  const leader = consensus.leader === undefined ? 'no leader known' : `leader ${consensus.leader}`;
+  const leader = leaderWords(consensus.leader);
   return [
     ...wrap(
       '  cluster  ',
