@@ -21,7 +21,7 @@ import { runDaemon } from './daemon.ts';
 import { createLog } from './log.ts';
 import type { State, Status } from './node/status.ts';
 import { makeSandbox, type Sandbox } from './testing/sandbox.ts';
-import { scene } from './testing/scene.ts';
+import { scene } from './testing/snapshot.ts';
 
 const KEY = Buffer.alloc(32, 0x5a).toString('base64');
 const DEADLINE_MS = 20_000;

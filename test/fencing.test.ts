@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handOversIn, overlapsIn, tenuresIn } from './cluster/tenures.ts';
+import { handOversIn, overlapsIn, tenuresIn } from './cluster/role-holds.ts';
 
 const at = (ms: number, state: string) => `${ms}000000 10000000 ${state}`;
 

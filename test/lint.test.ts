@@ -90,7 +90,7 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
     {
       'agent/api/last-known.ts': 2,
       'agent/api/routes.ts': 1,
-      'agent/genesis/birth.ts': 1,
+      'agent/genesis/genesis-record.ts': 1,
       'agent/consensus/certificates/files.ts': 1,
       'agent/consensus/certificates/leaf.ts': 1,
       'agent/workloads/gateway/certificate.ts': 3,
@@ -166,7 +166,7 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'agent/etcd/client.ts': 1,
       'agent/etcd/watch.ts': 1,
       'agent/roles/deadline.ts': 1,
-      'agent/roles/tenure.ts': 2,
+      'agent/roles/role-hold.ts': 2,
       'agent/workloads/page/serve.ts': 2,
     },
   ],

@@ -6,11 +6,11 @@ import type { Resources } from '../engine/resources.ts';
 import { loadKey } from '../identity/key-store.ts';
 import { parseToken, tokenKey } from '../identity/tokens.ts';
 import { createLog } from '../log.ts';
-import { type Facts, gather } from '../node/gather.ts';
+import { type Facts, gather } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { noteEnrolled, tokenFile } from '../seed/token-file.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { afterAsking, candidatesOf, MOST_ASKED, planAsking } from './asking.ts';
+import { afterAsking, candidatesOf, MOST_ASKED, planAsking } from './ask-members.ts';
 import { enrolmentController } from './enrolment.ts';
 
 const TEXT = `${'T'.repeat(8)}.${'s'.repeat(24)}`;

@@ -17,7 +17,7 @@ import {
   planAsking,
   type Target,
   targetKey,
-} from './asking.ts';
+} from './ask-members.ts';
 import { enrol, type TokenCall } from './enrol.ts';
 
 interface EnrolmentDeps {

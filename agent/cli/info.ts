@@ -4,8 +4,8 @@ import { AgentError } from '../errors.ts';
 import { network } from '../host.ts';
 import { shortHash } from '../identity/identity.ts';
 import { loadIdentity } from '../identity/store.ts';
-import { readSettings } from '../node/gather.ts';
 import { type Info, infoOf } from '../node/info.ts';
+import { readSettings } from '../node/node-facts.ts';
 import { askAgent, type Context, type Options, printResult, rows } from './context.ts';
 
 /** @throws AgentError when neither the agent answers nor the identity can be read */

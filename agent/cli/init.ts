@@ -4,7 +4,7 @@ import { AgentError } from '../errors.ts';
 import { network } from '../host.ts';
 import { publicPart, shortHash } from '../identity/identity.ts';
 import { fingerprint } from '../identity/keys.ts';
-import { type Facts, gather } from '../node/gather.ts';
+import { type Facts, gather } from '../node/node-facts.ts';
 import { KEY_MISSING_ENDED_BY } from '../node/status.ts';
 import { describeItem } from '../seed/report.ts';
 import { type Context, type Options, printResult, rows } from './context.ts';

@@ -8,7 +8,7 @@ import { AgentError, exitCodeOf } from '../errors.ts';
 import { unixSocket } from '../host.ts';
 import type { Status } from '../node/status.ts';
 import { makeSandbox, type Sandbox } from '../testing/sandbox.ts';
-import { IDS, scene } from '../testing/scene.ts';
+import { IDS, scene } from '../testing/snapshot.ts';
 import { createProgram } from './program.ts';
 
 const NODE: Status = {

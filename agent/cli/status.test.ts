@@ -4,7 +4,7 @@ import { matchesGolden } from '../../qemu/golden.ts';
 import { type StatusDocument, statusDocument, viewOf } from '../api/view.ts';
 import type { Status } from '../node/status.ts';
 import { ago, table, wrapped } from '../terminal/table.ts';
-import { IDS, scene } from '../testing/scene.ts';
+import { IDS, scene } from '../testing/snapshot.ts';
 import { renderStatus } from './status.ts';
 
 const NOW = new Date('2026-01-01T00:00:00Z');

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { engineFor, eventually } from '../engine/testing/engine.ts';
 import { keyFile } from '../identity/key-store.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { clusterKeyController } from './controller.ts';
 import { createKeyHolder } from './held-keys.ts';

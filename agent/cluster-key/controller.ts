@@ -1,5 +1,5 @@
 import type { Controller, Outcome } from '../engine/controller.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import type { KeyHolder } from './held-keys.ts';
 
 /** Writes `clusterKey`: what the holder has, whoever changed it. */

@@ -8,7 +8,7 @@ import { caKeysOf, gossipKeys } from '../identity/key-uses.ts';
 import { clusterSubkey, fingerprint, wireguardKeys } from '../identity/keys.ts';
 import { retire, retiredKeysFile, saveRetiredKeys } from '../identity/retired-keys.ts';
 import { createLog } from '../log.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import { offersMark } from '../seed/offers.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';

@@ -7,7 +7,7 @@ import {
   planAsking,
   type Target,
   targetKey,
-} from '../admission/asking.ts';
+} from '../admission/ask-members.ts';
 import type { Hint } from '../discovery/addresses-heard.ts';
 import { REKEY } from '../discovery/channel/answering.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
@@ -15,7 +15,7 @@ import type { Controller, FoundCondition, Outcome, View } from '../engine/contro
 import type { KnownCard } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
 import type { Events } from '../events/recorder.ts';
-import { isPresent } from '../genesis/sight.ts';
+import { isPresent } from '../genesis/observation.ts';
 import type { Identity } from '../identity/identity.ts';
 import { PHASES } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';

@@ -25,7 +25,7 @@ import { clock, processes } from '../host.ts';
 import type { Log } from '../log.ts';
 import { createMesh } from '../mesh/mesh.ts';
 import { createMetrics } from '../metrics/controller.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import type { FoundCondition } from '../node/status.ts';
 import { createEvery } from '../node-workloads/every.ts';
 import { createDeparture, type Departure } from '../orders/departure.ts';
@@ -54,7 +54,7 @@ import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 import { haltController } from './halt.ts';
 import { createKeyChanges, type KeyChanges } from './key-changes.ts';
 import { observeController } from './observe.ts';
-import { createScene } from './scene.ts';
+import { createScene } from './snapshot.ts';
 
 /** What makes machines a cluster, as the daemon sees it. */
 export interface ClusterPart {

@@ -2,7 +2,7 @@ import type { UnitState } from '../engine/units.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import type { Durable } from '../genesis/durable.ts';
 import type { FoundingView } from '../genesis/founding.ts';
-import type { Sight } from '../genesis/sight.ts';
+import type { Sight } from '../genesis/observation.ts';
 import type { JoiningStep } from './joining.ts';
 import type { SnapshotState } from './snapshot-keeper.ts';
 

@@ -1,6 +1,6 @@
 import * as assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { sightOf } from '../genesis/testing/sight.ts';
+import { sightOf } from '../genesis/testing/observation.ts';
 import type { ConditionFacts } from './condition-facts.ts';
 import { conditionsOf } from './conditions.ts';
 

@@ -1,6 +1,6 @@
 import type { FoundCondition } from '../engine/controller.ts';
-import { carriersOf, neededFor } from '../genesis/birth.ts';
-import type { Sight } from '../genesis/sight.ts';
+import { carriersOf, neededFor } from '../genesis/genesis-record.ts';
+import type { Sight } from '../genesis/observation.ts';
 import type { ConditionFacts } from './condition-facts.ts';
 import { database, snapshots, versions } from './data-conditions.ts';
 import { mayBegin } from './joining.ts';

@@ -1,7 +1,7 @@
 import { ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
-import type { SightInputs } from '../genesis/sight.ts';
+import type { SightInputs } from '../genesis/observation.ts';
 import type { Identity } from '../identity/identity.ts';
 import { caKeysOf } from '../identity/key-uses.ts';
 import { usualTimers } from '../timers/resource.ts';

@@ -6,7 +6,7 @@ import type { Outcome } from '../engine/controller.ts';
 import type { Units } from '../engine/units.ts';
 import { createKeeper, type Keeper, loadDurable, rememberVoters, saveDurable } from '../genesis/durable.ts';
 import { createFounding, type Founding } from '../genesis/founding.ts';
-import { createObserver, type Sight } from '../genesis/sight.ts';
+import { createObserver, type Sight } from '../genesis/observation.ts';
 import { clock } from '../host.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';

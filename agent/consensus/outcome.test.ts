@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settingsSchema } from '../config/settings.ts';
-import { sightOf } from '../genesis/testing/sight.ts';
+import { sightOf } from '../genesis/testing/observation.ts';
 import type { Inputs } from './inputs.ts';
 import type { MemberView } from './member.ts';
 import { outcomeOf } from './outcome.ts';

@@ -3,7 +3,7 @@ import type { Consensus, KnownCard, Place } from '../engine/resources.ts';
 import { QUOTA_BYTES } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
 import type { FoundingView } from '../genesis/founding.ts';
-import type { Sight } from '../genesis/sight.ts';
+import type { Sight } from '../genesis/observation.ts';
 import { endpointsOf } from './cluster-look.ts';
 import { conditionsOf } from './conditions.ts';
 import type { Inputs } from './inputs.ts';

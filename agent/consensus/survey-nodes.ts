@@ -1,7 +1,7 @@
 import { callNode } from '../discovery/call-node.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import { expected } from '../errors.ts';
-import type { Sight } from '../genesis/sight.ts';
+import type { Sight } from '../genesis/observation.ts';
 import { clock } from '../host.ts';
 import { wallTimes } from '../wall-time.ts';
 import type { Inputs } from './inputs.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { statusDocument, viewOf } from '../api/view.ts';
 import { KEY_MISSING_ENDED_BY, type Status } from '../node/status.ts';
-import { scene } from '../testing/scene.ts';
+import { scene } from '../testing/snapshot.ts';
 import { renderIssue } from './issue.ts';
 
 const READY: Status = {

@@ -7,7 +7,7 @@ import type { SignedCard } from '../records/signed-card.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { createCards } from './cards.ts';
 import type { PeerChannel } from './channel/channel.ts';
-import type { Presence } from './presence.ts';
+import type { Presence } from './liveness.ts';
 import { createRefusals } from './refusals.ts';
 import { identityOf, keyOf, RANGE, signedOf } from './testing/peers.ts';
 

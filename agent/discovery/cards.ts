@@ -12,7 +12,7 @@ import type { PeerChannel } from './channel/channel.ts';
 import type { Refused } from './channel/envelope.ts';
 import type { ChannelSelf, Peer } from './channel/types.ts';
 import { type CardTable, hashesOf, learn, without } from './known-cards.ts';
-import type { Presence } from './presence.ts';
+import type { Presence } from './liveness.ts';
 import type { Refusals } from './refusals.ts';
 
 interface CardsDeps {

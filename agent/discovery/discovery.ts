@@ -20,9 +20,9 @@ import { type Clones, createClones } from './clones.ts';
 import { createKeyring, type DiscoveryKey } from './cluster-keys.ts';
 import { knocksController } from './knocks.ts';
 import { linksController } from './links.ts';
+import { createPresence } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
 import { createOwnPast, type OwnPast } from './own-past.ts';
-import { createPresence } from './presence.ts';
 import { createRefusals, type Refusals } from './refusals.ts';
 import { createRumours } from './rumours.ts';
 

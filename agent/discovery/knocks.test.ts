@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import type { Contact } from '../engine/resources.ts';
 import { refusedKeyOf } from '../identity/refused-key.ts';
-import { gather } from '../node/gather.ts';
+import { gather } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { beaconKey, claimOf, decodeBeacon, refusedBeacon } from './beacon.ts';

@@ -14,9 +14,9 @@ import { createCardSaver, loadCards, SAVE_MS } from './cards-file.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import type { Peer } from './channel/types.ts';
 import { createClones } from './clones.ts';
+import { createPresence } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
 import { createOwnPast, pastOf } from './own-past.ts';
-import { createPresence } from './presence.ts';
 import { cardOf, identityOf, keyOf, signedOf, tableOf } from './testing/peers.ts';
 import { readVersions } from './versions.ts';
 

@@ -1,6 +1,6 @@
 import type { StepName } from '../config/settings.ts';
 import type { ClusterKey } from '../identity/key-uses.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Lateness } from '../timers/choose.ts';

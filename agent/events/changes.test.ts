@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { IDS, scene, sceneMember } from '../testing/scene.ts';
+import { IDS, scene, sceneMember } from '../testing/snapshot.ts';
 import { changesBetween, type Observed } from './changes.ts';
 
 const BEFORE: Observed = scene();

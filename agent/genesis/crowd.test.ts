@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { identityFromSeed } from '../identity/identity.ts';
-import { signBirth, uuidOf } from './birth.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
 import { answerPromise, countPromises, mayVote, type PromiseAnswer } from './genesis.ts';
-import { sightOf } from './testing/sight.ts';
+import { signBirth, uuidOf } from './genesis-record.ts';
+import { sightOf } from './testing/observation.ts';
 
 const identityOf = (byte: number) => identityFromSeed(Buffer.alloc(32, byte), new Date(0));
 const SELF = identityOf(1);

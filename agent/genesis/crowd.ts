@@ -1,5 +1,5 @@
 import type { Durable } from './durable.ts';
-import type { Sight } from './sight.ts';
+import type { Sight } from './observation.ts';
 
 /**
  * Two majorities of E machines overlap only while there are no more than E: of six machines that expect three, two

@@ -6,7 +6,7 @@ import { AgentError } from '../errors.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { files } from '../host.ts';
 import { conditionOf, type FoundCondition } from '../node/status.ts';
-import { birthSchema, expectSchema, nodeIdSchema, uuidSchema } from './birth.ts';
+import { birthSchema, expectSchema, nodeIdSchema, uuidSchema } from './genesis-record.ts';
 
 /** A node promises one founder per round, and the promise survives crashes: see genesis.ts. */
 export interface FoundingPromise {

@@ -3,16 +3,6 @@ import type { Genesis } from '../engine/resources.ts';
 import { expected } from '../errors.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
-import {
-  birthSchema,
-  carriersOf,
-  expectSchema,
-  isBirth,
-  isConfirmed,
-  signBirth,
-  uuidOf,
-  uuidSchema,
-} from './birth.ts';
 import { crowdOf } from './crowd.ts';
 import { type Durable, type FoundingPromise, type Keeper, MOST_DECLINED, promiseSchema } from './durable.ts';
 import {
@@ -23,11 +13,21 @@ import {
   type PromiseRequest,
   planGenesis,
 } from './genesis.ts';
-import { answerAdopt, heirsToDecline, type Meeting, type OwnCluster, planMeeting } from './meeting.ts';
-import type { Sight } from './sight.ts';
+import {
+  birthSchema,
+  carriersOf,
+  expectSchema,
+  isBirth,
+  isConfirmed,
+  signBirth,
+  uuidOf,
+  uuidSchema,
+} from './genesis-record.ts';
+import type { Sight } from './observation.ts';
+import { answerAdopt, heirsToDecline, type Meeting, type OwnCluster, planMeeting } from './two-clusters.ts';
 import { withAdopted, withConfirmation, withFounded, withPromise } from './votes.ts';
 
-/** Carries out the decisions of genesis.ts and meeting.ts: asks other nodes over the peer channel and answers them. */
+/** Carries out the decisions of genesis.ts and two-clusters.ts: asks other nodes over the peer channel and answers them. */
 export interface Founding {
   /** One pass with at most one step. Called repeatedly. */
   pass(own: Pick<OwnCluster, 'hasData' | 'empty' | 'quorum' | 'quorumLostMs'>): Promise<FoundingView>;

@@ -1,8 +1,8 @@
 import type { Genesis } from '../engine/resources.ts';
-import { isConfirmed, majorityOf, roundOf, uuidOf } from './birth.ts';
 import { crowdOf } from './crowd.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
-import type { Sight } from './sight.ts';
+import { isConfirmed, majorityOf, roundOf, uuidOf } from './genesis-record.ts';
+import type { Sight } from './observation.ts';
 
 /**
  * How a cluster begins, without effects: Paxos (Lamport, "Paxos Made Simple") among the E expected nodes, where to

@@ -2,8 +2,8 @@
 import { test } from 'node:test';
 import { matchesGolden } from '../../qemu/golden.ts';
 import { randomFrom } from '../testing/random.ts';
+import { createWorld, type World } from './testing/simulated-network.ts';
 import { type Transcript, transcribe } from './testing/transcript.ts';
-import { createWorld, type World } from './testing/world.ts';
 
 async function compare(
   name: string,

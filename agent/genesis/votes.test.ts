@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Genesis } from '../engine/resources.ts';
-import { uuidOf } from './birth.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
-import { sightOf } from './testing/sight.ts';
+import { uuidOf } from './genesis-record.ts';
+import { sightOf } from './testing/observation.ts';
 import { withAdopted, withConfirmation, withFounded, withPromise } from './votes.ts';
 
 const genesisOf = (founder: string, round: number, expect: number | undefined = 3): Genesis => ({

@@ -1,8 +1,8 @@
 import type { Genesis } from '../engine/resources.ts';
-import { carriersOf, isConfirmed, neededFor, roundOf } from './birth.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { mayVote } from './genesis.ts';
-import type { Sight } from './sight.ts';
+import { carriersOf, isConfirmed, neededFor, roundOf } from './genesis-record.ts';
+import type { Sight } from './observation.ts';
 
 /**
  * What promises and votes change on the disk. A node decides, and then asks others or waits for the disk; meanwhile it

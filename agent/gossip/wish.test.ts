@@ -5,7 +5,7 @@ import type { Link, Resources } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
 import { identityFromSeed } from '../identity/identity.ts';
 import { clusterSubkey } from '../identity/keys.ts';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import { serfFiles } from './config.ts';
 import { joinInput, nodeIn, wishFor } from './wish.ts';
 

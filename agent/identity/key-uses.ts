@@ -4,7 +4,7 @@ import type { RetiredKey } from './retired-keys.ts';
 /**
  * The cluster key as this node holds it: two keys count while it is being changed.
  *
- * The way from the seed to each engine: `node/gather.ts` puts the key of a seed on the disk; `cluster-key/` reads it
+ * The way from the seed to each engine: `node/node-facts.ts` puts the key of a seed on the disk; `cluster-key/` reads it
  * there, changes it during a rotation, and publishes it as the resource `clusterKey`; and each engine derives its own
  * keys from that resource by the functions below.
  */

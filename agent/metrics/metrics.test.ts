@@ -7,7 +7,7 @@ import { DEFAULT_SETTINGS } from '../config/settings.ts';
 import type { Controller, View } from '../engine/controller.ts';
 import type { Mesh, Resources } from '../engine/resources.ts';
 import { web } from '../host.ts';
-import { scene } from '../testing/scene.ts';
+import { scene } from '../testing/snapshot.ts';
 import { createMetrics } from './controller.ts';
 import { type Measured, renderMetrics } from './render.ts';
 

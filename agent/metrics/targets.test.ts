@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../api/view.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../config/settings.ts';
-import { IDS, scene } from '../testing/scene.ts';
+import { IDS, scene } from '../testing/snapshot.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
 import { scrapeTargets } from './targets.ts';
 

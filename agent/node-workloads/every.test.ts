@@ -6,7 +6,7 @@ import type { Resources } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
 import { createLog } from '../log.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { IDS, scene } from '../testing/scene.ts';
+import { IDS, scene } from '../testing/snapshot.ts';
 import { fakeUnits } from '../workloads/testing/fake-units.ts';
 import type { NodeUnit, NodeWorkload, Obstacle } from '../workloads/workload.ts';
 import { createEvery } from './every.ts';

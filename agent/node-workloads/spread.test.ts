@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { IDS } from '../testing/scene.ts';
+import { IDS } from '../testing/snapshot.ts';
 import { isAmong } from './spread.ts';
 
 const ALL = IDS.map((id, index) => ({ id, labels: index === 3 ? { disk: 'hdd' } : {} }));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRefusals } from '../discovery/refusals.ts';
 import { createLog } from '../log.ts';
-import type { Facts } from './gather.ts';
+import type { Facts } from './node-facts.ts';
 import { inWallTime, standingOf } from './standing.ts';
 import type { FoundCondition } from './status.ts';
 

@@ -1,5 +1,5 @@
 import { wallTimes } from '../wall-time.ts';
-import type { Facts } from './gather.ts';
+import type { Facts } from './node-facts.ts';
 import {
   conditionsOf,
   type FoundCondition,

@@ -3,7 +3,7 @@ import { AgentError } from '../errors.ts';
 import type { Address } from '../host/network.ts';
 import type { RefusedKey } from '../identity/refused-key.ts';
 import type { SeedItem } from '../seed/report.ts';
-import type { Facts } from './gather.ts';
+import type { Facts } from './node-facts.ts';
 
 /** From worst to best, but for `starting`, which only says that nothing has been looked at yet. */
 export const STATES = ['starting', 'failed', 'misconfigured', 'waiting', 'ready'] as const;

@@ -12,7 +12,7 @@ import { KEYS } from '../records/keys.ts';
 import type { RegisteredNode } from '../registry/registry.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { IDS, scene, sceneCard } from '../testing/scene.ts';
+import { IDS, scene, sceneCard } from '../testing/snapshot.ts';
 import { createOperations } from './create.ts';
 
 const FOUR = [1, 2, 3, 4].map((byte) => identityFromSeed(Buffer.alloc(32, byte), new Date(0)));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Called } from '../discovery/channel/types.ts';
 import type { Outcome, View } from '../engine/controller.ts';
-import { IDS, sceneCard } from '../testing/scene.ts';
+import { IDS, sceneCard } from '../testing/snapshot.ts';
 import { createEviction } from './eviction.ts';
 
 const [SELF, BETA, GAMMA, DELTA] = IDS;

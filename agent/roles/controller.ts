@@ -14,7 +14,7 @@ import { settled, type Time, withDeadline } from './deadline.ts';
 import { createEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
 import type { ServiceAddresses } from './role-lease.ts';
-import { createSeat, type Seat } from './seat.ts';
+import { createSeat, type Seat } from './role-watch.ts';
 import type { StateKeepers } from './state-keeper.ts';
 import { followRoles } from './watch.ts';
 import { RESIGNED_ENDED_BY, type World, worldOf } from './world.ts';

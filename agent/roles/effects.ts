@@ -11,10 +11,10 @@ import type { Restored, Role, RoleContext } from '../workloads/workload.ts';
 import { settled, type Time } from './deadline.ts';
 import type { Guard } from './guard.ts';
 import { createReporting, withLag } from './reporting.ts';
+import type { Effects } from './role-hold.ts';
 import { createRoleLease, type ServiceAddresses } from './role-lease.ts';
 import { createRoleUnits } from './role-units.ts';
 import type { StateKeeper } from './state-keeper.ts';
-import type { Effects } from './tenure.ts';
 
 interface EffectsDeps {
   readonly role: Role;

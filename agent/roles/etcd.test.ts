@@ -14,7 +14,7 @@ import { registryOf } from '../registry/reduce.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { fencedTxn } from './fence.ts';
 import { timingOf } from './lease.ts';
-import { createSeat } from './seat.ts';
+import { createSeat } from './role-watch.ts';
 import { followRoles } from './watch.ts';
 import type { World } from './world.ts';
 

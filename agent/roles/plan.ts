@@ -2,7 +2,7 @@ import type { RoleState } from '../engine/resources.ts';
 import type { Move } from '../registry/registry.ts';
 import type { Obstacle } from '../workloads/workload.ts';
 import { freeFromMs, type LeaseTiming, type SeenKey, type Sighting } from './lease.ts';
-import type { TenureState } from './tenure-state.ts';
+import type { TenureState } from './role-hold-state.ts';
 
 export interface Situation {
   readonly me: string;

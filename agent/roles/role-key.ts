@@ -3,7 +3,7 @@ import { KEYS } from '../records/keys.ts';
 import { type Time, withDeadline } from './deadline.ts';
 import { fencedTxn } from './fence.ts';
 import type { SeenKey } from './lease.ts';
-import type { BeatAnswer } from './tenure-state.ts';
+import type { BeatAnswer } from './role-hold-state.ts';
 import type { Terms } from './terms.ts';
 
 export interface RoleKeyDeps {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { howMany } from '../../test/depth.ts';
 import { randomFrom } from '../testing/random.ts';
 import { type LeaseTiming, timingOf } from './lease.ts';
-import { type Arena, createArena, type Machine } from './testing/arena.ts';
+import { type Arena, createArena, type Machine } from './testing/simulated-network.ts';
 
 /**
  * Five candidates with clocks that differ, messages that are lost or six seconds late, paths that are cut, agents

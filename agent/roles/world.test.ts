@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
 import type { View } from '../engine/controller.ts';
 import type { Resources } from '../engine/resources.ts';
-import { IDS } from '../testing/scene.ts';
+import { IDS } from '../testing/snapshot.ts';
 import { worldOf } from './world.ts';
 
 const [ME = ''] = IDS;

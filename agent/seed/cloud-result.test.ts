@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Facts } from '../node/gather.ts';
+import type { Facts } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { parseCloudStatus } from './cloud-result.ts';
 import { cloudResultOffer } from './offers.ts';

@@ -4,7 +4,14 @@ import * as path from 'node:path';
 import { PINNED_NODE } from './agent-bundle.ts';
 import { endOf } from './in-background.ts';
 import type { Machine } from './machines.ts';
-import { type HandOver, handOversIn, largestGapMs, overlapsIn, type Tenure, tenuresIn } from './tenures.ts';
+import {
+  type HandOver,
+  handOversIn,
+  largestGapMs,
+  overlapsIn,
+  type Tenure,
+  tenuresIn,
+} from './role-holds.ts';
 import { eventually } from './waits.ts';
 
 interface FencingReport {

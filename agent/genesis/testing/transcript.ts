@@ -1,6 +1,6 @@
 import type { Durable } from '../durable.ts';
 import type { GenesisStep } from '../genesis.ts';
-import type { Machine, World } from './world.ts';
+import type { Machine, World } from './simulated-network.ts';
 
 /** What happens on simulated machines, to be read by people and compared with a golden file. */
 export interface Transcript {

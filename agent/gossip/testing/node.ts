@@ -10,7 +10,7 @@ import type { Units } from '../../engine/units.ts';
 import { clock } from '../../host.ts';
 import { type Identity, identityFromSeed } from '../../identity/identity.ts';
 import { createLog } from '../../log.ts';
-import type { Facts } from '../../node/gather.ts';
+import type { Facts } from '../../node/node-facts.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { type GossipDeps, type GossipService, gossipService } from '../controller.ts';
 import { knownCard } from './fixtures.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { DEFAULT_SETTINGS } from '../../config/settings.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
-import { IDS } from '../../testing/scene.ts';
+import { IDS } from '../../testing/snapshot.ts';
 import type { NodeContext } from '../workload.ts';
 import { createAccess, forHost, kubeconfigText } from './access.ts';
 import { placesIn } from './membership.ts';

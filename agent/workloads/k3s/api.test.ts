@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Resources } from '../../engine/resources.ts';
-import { IDS, NAMES, scene } from '../../testing/scene.ts';
+import { IDS, NAMES, scene } from '../../testing/snapshot.ts';
 import type { RoleContext } from '../workload.ts';
 import { createK3sApi } from './api.ts';
 import type { Kube } from './kube.ts';

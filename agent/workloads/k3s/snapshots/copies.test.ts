@@ -7,7 +7,7 @@ import type { Handler } from '../../../discovery/channel/types.ts';
 import type { View } from '../../../engine/controller.ts';
 import type { Answerer } from '../../../host/peer-stream.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
-import { IDS } from '../../../testing/scene.ts';
+import { IDS } from '../../../testing/snapshot.ts';
 import { fetchSnapshot, sendSnapshots, type Tokens } from './copies.ts';
 
 const [SERVER, COPY, WORKER] = IDS;

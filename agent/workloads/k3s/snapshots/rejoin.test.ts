@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
-import { IDS, scene, sceneCard } from '../../../testing/scene.ts';
+import { IDS, scene, sceneCard } from '../../../testing/snapshot.ts';
 import type { NodeContext, NodeUnit } from '../../workload.ts';
 import type { Kube } from '../kube.ts';
 import { readMembership } from '../membership.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
-import { IDS, scene } from '../../../testing/scene.ts';
+import { IDS, scene } from '../../../testing/snapshot.ts';
 import { keepMembership, readMembership } from '../membership.ts';
 import type { Seats } from '../seats.ts';
 import { keepersAmong } from './keepers.ts';

@@ -6,7 +6,7 @@ import { createLog } from '../../log.ts';
 import type { Random } from '../../testing/random.ts';
 import { createKeeper, type Durable, type Keeper } from '../durable.ts';
 import { createFounding, type Founding, type FoundingView } from '../founding.ts';
-import type { Sight } from '../sight.ts';
+import type { Sight } from '../observation.ts';
 
 /** Machines that want to become a cluster, in virtual time: messages are late or lost, machines crash. */
 export interface World {

@@ -1,8 +1,8 @@
 import type { Genesis } from '../engine/resources.ts';
-import { isConfirmed, majorityOf } from './birth.ts';
 import type { Durable } from './durable.ts';
 import { mayVote } from './genesis.ts';
-import type { Sight, Sighting } from './sight.ts';
+import { isConfirmed, majorityOf } from './genesis-record.ts';
+import type { Sight, Sighting } from './observation.ts';
 
 /** What a node knows of its own cluster when it meets another one. */
 export interface OwnCluster {

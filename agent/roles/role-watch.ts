@@ -12,7 +12,7 @@ import type { Obstacle, Role } from '../workloads/workload.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { type LeaseTiming, type SeenKey, type Sighting, sighted, timingOf } from './lease.ts';
 import { type Decision, planRole } from './plan.ts';
-import { createTenure, type Effects, type Tenure } from './tenure.ts';
+import { createTenure, type Effects, type Tenure } from './role-hold.ts';
 import type { Pace } from './terms.ts';
 import { apartMs, turnMs } from './turn.ts';
 import { readRole } from './watch.ts';

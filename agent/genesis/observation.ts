@@ -1,6 +1,6 @@
 import type { Settings } from '../config/settings.ts';
 import type { Card, Contact, Genesis, Gossip, KnownCard, Mesh } from '../engine/resources.ts';
-import { isBirth } from './birth.ts';
+import { isBirth } from './genesis-record.ts';
 
 /** What a node sees when it decides. Times are monotonic ms of this agent. */
 export interface Sight {

@@ -1,5 +1,5 @@
 import { phaseOf } from './lease.ts';
-import type { Cause, Held, Limits, TenureAction, TenureEvent, TenureState } from './tenure-state.ts';
+import type { Cause, Held, Limits, TenureAction, TenureEvent, TenureState } from './role-hold-state.ts';
 import { abide, announce, newTerms, type Pace } from './terms.ts';
 
 type Step = readonly [TenureState, ...TenureAction[]];

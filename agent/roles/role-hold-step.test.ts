@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timingOf } from './lease.ts';
-import type { TenureEvent } from './tenure-state.ts';
-import { lookAgainMs, newTenure, stepTenure } from './tenure-step.ts';
+import type { TenureEvent } from './role-hold-state.ts';
+import { lookAgainMs, newTenure, stepTenure } from './role-hold-step.ts';
 
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Contact } from '../engine/resources.ts';
 import { planGenesis } from './genesis.ts';
-import { createObserver } from './sight.ts';
-import { sightOf } from './testing/sight.ts';
+import { createObserver } from './observation.ts';
+import { sightOf } from './testing/observation.ts';
 
 const SETTINGS = { consensus: { bootstrap: false }, discovery: { join: [] } } as never;
 const heard: Contact = { address: '10.0.0.2', peerPort: 7947, via: 'beacon', id: 'other', heardMs: 0 };

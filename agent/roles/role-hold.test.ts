@@ -5,9 +5,9 @@ import { randomFrom } from '../testing/random.ts';
 import { compareVersions, fits } from '../workloads/versions.ts';
 import { freeFromMs, phaseOf, sighted, timingOf } from './lease.ts';
 import { planRole, type Situation } from './plan.ts';
-import { createTenure } from './tenure.ts';
-import { type Arena, createArena, type Machine } from './testing/arena.ts';
+import { createTenure } from './role-hold.ts';
 import { createFakeEtcd } from './testing/fake-etcd.ts';
+import { type Arena, createArena, type Machine } from './testing/simulated-network.ts';
 import { createVirtualTime, newHost } from './testing/virtual-time.ts';
 import { apartMs, turnMs } from './turn.ts';
 

@@ -1,8 +1,8 @@
 import { isOutside, settled, textOf, withDeadline } from './deadline.ts';
 import type { SeenKey } from './lease.ts';
+import type { Cause, Limits, TenureAction, TenureEvent, TenureState } from './role-hold-state.ts';
+import { lookAgainMs, mayAct, newTenure, stepTenure } from './role-hold-step.ts';
 import { createRoleKey, type RoleKey, type RoleKeyDeps } from './role-key.ts';
-import type { Cause, Limits, TenureAction, TenureEvent, TenureState } from './tenure-state.ts';
-import { lookAgainMs, mayAct, newTenure, stepTenure } from './tenure-step.ts';
 import type { Pace } from './terms.ts';
 
 interface Right {

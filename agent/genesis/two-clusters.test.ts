@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { identityFromSeed } from '../identity/identity.ts';
-import { signBirth, uuidOf } from './birth.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
-import { heirsToDecline, type OwnCluster, planMeeting } from './meeting.ts';
-import type { Sight } from './sight.ts';
-import { sightOf } from './testing/sight.ts';
+import { signBirth, uuidOf } from './genesis-record.ts';
+import type { Sight } from './observation.ts';
+import { sightOf } from './testing/observation.ts';
+import { heirsToDecline, type OwnCluster, planMeeting } from './two-clusters.ts';
 
 const [SELF, SECOND, CUT_OFF] = [1, 2, 3].map((byte) =>
   identityFromSeed(Buffer.alloc(32, byte), new Date(0)),

@@ -1,4 +1,4 @@
-import type { Sight } from '../sight.ts';
+import type { Sight } from '../observation.ts';
 
 /** What a node saw that started long ago, expects three and neither bootstraps nor joins: alone, but for what is given. */
 export function sightOf(self: string, more: Partial<Sight> = {}): Sight {

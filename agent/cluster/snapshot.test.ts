@@ -5,8 +5,8 @@ import type { Resources } from '../engine/resources.ts';
 import { createStore } from '../engine/store.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { FoundCondition } from '../node/status.ts';
-import { scene as world } from '../testing/scene.ts';
-import { createScene } from './scene.ts';
+import { scene as world } from '../testing/snapshot.ts';
+import { createScene } from './snapshot.ts';
 
 const LEFT: HaltReason = {
   code: 'node.left',
