@@ -12,7 +12,7 @@ import { shortHash } from './identity/identity.ts';
 import { fingerprint } from './identity/keys.ts';
 import type { Log } from './log.ts';
 import { infoOf } from './node/info.ts';
-import { type Facts, gather } from './node/node-facts.ts';
+import { type Facts, readFacts } from './node/node-facts.ts';
 import { inWallTime, type Standing, standingOf } from './node/standing.ts';
 import { conditionsOf, headline, type Status, stateOf } from './node/status.ts';
 import { createStatusLog } from './node/status-log.ts';
@@ -99,7 +99,7 @@ export async function runDaemon({
     const newMark = await offersMark(paths).catch((error: unknown) => String(error));
     if (facts === undefined || newMark !== mark || areBroken(facts)) {
       mark = newMark;
-      facts = await gather(paths, environment, { mayCreateIdentity, before: facts });
+      facts = await readFacts(paths, environment, { mayCreateIdentity, before: facts });
       mayCreateIdentity &&= !settlesIdentity(facts);
       if (facts.identityCreated) log.info('made a new identity');
       if (facts.settings.settings) log.setLevel(facts.settings.settings.log.level);

@@ -6,7 +6,7 @@ import type { Resources } from '../engine/resources.ts';
 import { loadKey } from '../identity/key-store.ts';
 import { parseToken, tokenKey } from '../identity/tokens.ts';
 import { createLog } from '../log.ts';
-import { type Facts, gather } from '../node/node-facts.ts';
+import { type Facts, readFacts } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { noteEnrolled, tokenFile } from '../seed/token-file.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
@@ -33,7 +33,7 @@ async function startMember(t: TestContext, answer: unknown) {
 async function startNode(t: TestContext, text = TEXT) {
   const { paths, environment, seed } = makeSandbox(t);
   seed('cluster.token', `${text}\n`);
-  const look = () => gather(paths, environment, { mayCreateIdentity: true });
+  const look = () => readFacts(paths, environment, { mayCreateIdentity: true });
   const guest = await startPeer(t, 2, { keys: [] });
   const controller = enrolmentController({
     state: paths.state,

@@ -101,7 +101,7 @@ export type StatusDocument = Omit<Status, 'cluster'> &
   };
 
 /** What the view is made from. Parts of the agent that do not run yet are absent. */
-export type Scene = Partial<Resources> & {
+export type ClusterSnapshot = Partial<Resources> & {
   readonly refusals?: readonly Refusal[];
   readonly events?: readonly Event[];
   readonly keyFingerprint?: string | undefined;
@@ -122,7 +122,7 @@ export function statusDocument(status: Status, view: ClusterView | undefined): S
  * @param nowMs monotonic, of the same clock as the resources' times
  * @param now the same moment as a time of day
  */
-export function viewOf(scene: Scene, nowMs: number, now: Date): ClusterView {
+export function viewOf(scene: ClusterSnapshot, nowMs: number, now: Date): ClusterView {
   const { consensus, gossip, mesh } = scene;
   const isoOf = wallTimes(nowMs, now);
   const members = membersOf(scene, isoOf);
@@ -191,7 +191,7 @@ function agedSnapshot(snapshot: SnapshotFacts, now: Date) {
 }
 
 /** All nodes that gossip or the registry lists, evicted ones too; by name. */
-function membersOf(scene: Scene, isoOf: (ms: number) => string): MemberView[] {
+function membersOf(scene: ClusterSnapshot, isoOf: (ms: number) => string): MemberView[] {
   const facts = factsById(
     scene.ownCard === undefined ? [] : [scene.ownCard],
     scene.cards,
@@ -231,7 +231,7 @@ function membersOf(scene: Scene, isoOf: (ms: number) => string): MemberView[] {
   return members.sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
 }
 
-function placeOf({ consensus }: Scene, id: string, registered: boolean): Place {
+function placeOf({ consensus }: ClusterSnapshot, id: string, registered: boolean): Place {
   if (consensus?.voters.includes(id)) return 'voter';
   if (consensus?.learners.includes(id)) return 'learner';
   return registered ? 'client' : 'none';

@@ -4,7 +4,7 @@ import { AgentError } from '../errors.ts';
 import { network } from '../host.ts';
 import { publicPart, shortHash } from '../identity/identity.ts';
 import { fingerprint } from '../identity/keys.ts';
-import { type Facts, gather } from '../node/node-facts.ts';
+import { type Facts, readFacts } from '../node/node-facts.ts';
 import { KEY_MISSING_ENDED_BY } from '../node/status.ts';
 import { describeItem } from '../seed/report.ts';
 import { type Context, type Options, printResult, rows } from './context.ts';
@@ -16,7 +16,7 @@ import { type Context, type Options, printResult, rows } from './context.ts';
  *   stays
  */
 export async function init(context: Context, options: Options): Promise<void> {
-  const facts = await gather(context.paths, context.environment, { mayCreateIdentity: true });
+  const facts = await readFacts(context.paths, context.environment, { mayCreateIdentity: true });
   printResult(context, options, summaryOf(facts), asText);
 }
 

@@ -54,7 +54,7 @@ import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 import { haltController } from './halt.ts';
 import { createKeyChanges, type KeyChanges } from './key-changes.ts';
 import { observeController } from './observe.ts';
-import { createScene } from './snapshot.ts';
+import { createSnapshots } from './snapshot.ts';
 
 /** What makes machines a cluster, as the daemon sees it. */
 export interface ClusterPart {
@@ -203,7 +203,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const eviction = createEviction(discovery.channel);
   const halted = (): HaltReason | undefined =>
     discovery.clones.isClone() ? { code: 'identity.duplicate' } : (departure.reason() ?? eviction.reason());
-  const scene = createScene({
+  const scene = createSnapshots({
     store,
     events,
     refusals: discovery.refusals.list,

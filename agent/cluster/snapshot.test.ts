@@ -6,7 +6,7 @@ import { createStore } from '../engine/store.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { FoundCondition } from '../node/status.ts';
 import { scene as world } from '../testing/snapshot.ts';
-import { createScene } from './snapshot.ts';
+import { createSnapshots } from './snapshot.ts';
 
 const LEFT: HaltReason = {
   code: 'node.left',
@@ -27,7 +27,7 @@ test('a node that has left reports it at once, even while its engines are stoppi
   store.set('clusterKey', { current: Buffer.alloc(32, 7) });
   let halted: HaltReason | undefined;
   let found: readonly FoundCondition[] = [];
-  const scene = createScene({
+  const scene = createSnapshots({
     store,
     events: { recent: () => [], count: () => 0 },
     refusals: () => [],

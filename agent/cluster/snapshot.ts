@@ -15,7 +15,7 @@ import { NODE_WORKLOADS } from '../workloads/workloads.ts';
 import { RESOURCES } from './observe.ts';
 
 /** Everything that people and programs see of the cluster, as of the moment when they ask. */
-export interface Scene {
+export interface Snapshots {
   view(): ClusterView;
   conditions(): readonly FoundCondition[];
   /** Prometheus text. */
@@ -25,7 +25,7 @@ export interface Scene {
   observed(): Observed;
 }
 
-interface SceneDeps {
+interface SnapshotsDeps {
   readonly store: Store<Resources>;
   readonly events: Pick<Events, 'recent' | 'count'>;
   readonly refusals: () => readonly Refusal[];
@@ -44,7 +44,7 @@ const STARTING: FoundCondition = {
   endedBy: 'a few seconds',
 };
 
-export function createScene(deps: SceneDeps): Scene {
+export function createSnapshots(deps: SnapshotsDeps): Snapshots {
   const { store, events, refusals, found, halted } = deps;
   const conditions = () => {
     const now = withHalt(found(), halted()?.condition);

@@ -2,14 +2,14 @@ import type { UnitState } from '../engine/units.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import type { Durable } from '../genesis/durable.ts';
 import type { FoundingView } from '../genesis/founding.ts';
-import type { Sight } from '../genesis/observation.ts';
+import type { Observation } from '../genesis/observation.ts';
 import type { JoiningStep } from './joining.ts';
 import type { SnapshotState } from './snapshot-keeper.ts';
 
 /** What the conditions are made of. */
 export interface ConditionFacts {
   readonly durable: Durable;
-  readonly sight: Sight;
+  readonly sight: Observation;
   readonly founding: FoundingView;
   readonly joining: JoiningStep;
   readonly unit: UnitState;

@@ -1,6 +1,6 @@
 import * as assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { sightOf } from '../genesis/testing/observation.ts';
+import { observationOf } from '../genesis/testing/observation.ts';
 import type { ConditionFacts } from './condition-facts.ts';
 import { conditionsOf } from './conditions.ts';
 
@@ -8,7 +8,7 @@ const genesis = { uuid: 'u1', founder: 'a', signature: '' };
 const member = (name: string) => ({ id: name, name, peerUrls: [], clientUrls: [], learner: false });
 const facts = (more: Partial<ConditionFacts>): ConditionFacts => ({
   durable: { genesis, confirmed: true, clusterId: '1' },
-  sight: sightOf('a', { expect: 6, present: ['b', 'c'], known: ['b', 'c'] }),
+  sight: observationOf('a', { expect: 6, present: ['b', 'c'], known: ['b', 'c'] }),
   founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
   joining: { kind: 'run' },
   unit: { state: 'running', lastLines: [] },

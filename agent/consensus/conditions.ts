@@ -1,6 +1,6 @@
 import type { FoundCondition } from '../engine/controller.ts';
 import { carriersOf, neededFor } from '../genesis/genesis-record.ts';
-import type { Sight } from '../genesis/observation.ts';
+import type { Observation } from '../genesis/observation.ts';
 import type { ConditionFacts } from './condition-facts.ts';
 import { database, snapshots, versions } from './data-conditions.ts';
 import { mayBegin } from './joining.ts';
@@ -79,7 +79,7 @@ function beginning({
   return found;
 }
 
-function tooMany(known: number, sight: Sight, nameOf: (id: string) => string): FoundCondition {
+function tooMany(known: number, sight: Observation, nameOf: (id: string) => string): FoundCondition {
   const names = [sight.self, ...sight.known].map(nameOf).sort();
   return {
     code: EXCEEDED,

@@ -1,7 +1,7 @@
 import { ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
-import type { SightInputs } from '../genesis/observation.ts';
+import type { ObservationInputs } from '../genesis/observation.ts';
 import type { Identity } from '../identity/identity.ts';
 import { caKeysOf } from '../identity/key-uses.ts';
 import { usualTimers } from '../timers/resource.ts';
@@ -9,7 +9,7 @@ import type { MemberInputs } from './member-inputs.ts';
 
 /** What consensus reads of the other resources. */
 export type Inputs = Omit<MemberInputs, 'nowMs' | 'present'> &
-  Pick<SightInputs, 'contacts' | 'addresses'> & { readonly identity: Identity };
+  Pick<ObservationInputs, 'contacts' | 'addresses'> & { readonly identity: Identity };
 
 /** Undefined while the node has no identity, no key or no settings. Pure. */
 export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
@@ -34,8 +34,8 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
 
 /** What is seen of others, without the time. */
 export function sightInputs(
-  inputs: Omit<SightInputs, 'nowMs' | 'evicted'>,
-): Omit<SightInputs, 'nowMs' | 'evicted'> {
+  inputs: Omit<ObservationInputs, 'nowMs' | 'evicted'>,
+): Omit<ObservationInputs, 'nowMs' | 'evicted'> {
   const { self, settings, cards, contacts, addresses, gossip, mesh } = inputs;
   return { self, settings, cards, contacts, addresses, gossip, mesh };
 }

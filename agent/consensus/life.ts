@@ -6,7 +6,7 @@ import type { Outcome } from '../engine/controller.ts';
 import type { Units } from '../engine/units.ts';
 import { createKeeper, type Keeper, loadDurable, rememberVoters, saveDurable } from '../genesis/durable.ts';
 import { createFounding, type Founding } from '../genesis/founding.ts';
-import { createObserver, type Sight } from '../genesis/observation.ts';
+import { createObserver, type Observation } from '../genesis/observation.ts';
 import { clock } from '../host.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
@@ -26,7 +26,7 @@ export interface Life {
   readonly answer: Founding['answer'];
   /** Of the last pass. */
   readonly inputs: () => Inputs;
-  readonly sight: () => Sight;
+  readonly sight: () => Observation;
   readonly surveyed: () => SurveyAnswer;
   /** @param evicted ids of nodes that do not count, whatever their cards say */
   pass(inputs: Inputs, evicted: readonly string[]): Promise<Outcome>;

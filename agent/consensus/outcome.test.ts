@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settingsSchema } from '../config/settings.ts';
-import { sightOf } from '../genesis/testing/observation.ts';
+import { observationOf } from '../genesis/testing/observation.ts';
 import type { Inputs } from './inputs.ts';
 import type { MemberView } from './member.ts';
 import { outcomeOf } from './outcome.ts';
@@ -16,7 +16,7 @@ const member: MemberView = {
 const facts = {
   inputs: { self: 'a', cards: [], settings: settingsSchema.parse({}) } as unknown as Inputs,
   durable: { confirmed: true, genesis: { uuid: 'u', founder: 'a', signature: '' } },
-  sight: sightOf('a'),
+  sight: observationOf('a'),
   founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
   ...{ member, applied: true, tls: undefined, snapshot: { keeps: false } },
 } as const;

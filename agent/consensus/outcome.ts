@@ -3,7 +3,7 @@ import type { Consensus, KnownCard, Place } from '../engine/resources.ts';
 import { QUOTA_BYTES } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
 import type { FoundingView } from '../genesis/founding.ts';
-import type { Sight } from '../genesis/observation.ts';
+import type { Observation } from '../genesis/observation.ts';
 import { endpointsOf } from './cluster-look.ts';
 import { conditionsOf } from './conditions.ts';
 import type { Inputs } from './inputs.ts';
@@ -42,7 +42,7 @@ export const LEFT: Outcome = {
 interface PassFacts {
   readonly inputs: Inputs;
   readonly durable: Durable;
-  readonly sight: Sight;
+  readonly sight: Observation;
   readonly founding: FoundingView;
   readonly member: MemberView;
   /** The current CA keys are in use here. */

@@ -7,7 +7,7 @@ import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
 import type { EtcdClient, RangeResult } from '../etcd/types.ts';
 import type { Keeper } from '../genesis/durable.ts';
-import { signBirth, uuidOf } from '../genesis/genesis-record.ts';
+import { signGenesis, uuidOf } from '../genesis/genesis-record.ts';
 import { clock, files, folders, programs } from '../host.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
@@ -267,7 +267,7 @@ function nextGenesis({ keeper, identity }: RecoverDeps): Genesis {
   const before = keeper.now().genesis;
   const ancestors = before === undefined ? [] : [before.uuid, ...(before.ancestors ?? [])];
   // It expects one machine: it stands at once.
-  return signBirth(identity, { uuid: uuidOf(0, randomUUID()), expect: 1, ancestors });
+  return signGenesis(identity, { uuid: uuidOf(0, randomUUID()), expect: 1, ancestors });
 }
 
 async function settle({ keeper, log }: RecoverDeps, genesis: Genesis): Promise<void> {

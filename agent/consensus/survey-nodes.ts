@@ -1,7 +1,7 @@
 import { callNode } from '../discovery/call-node.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import { expected } from '../errors.ts';
-import type { Sight } from '../genesis/observation.ts';
+import type { Observation } from '../genesis/observation.ts';
 import { clock } from '../host.ts';
 import { wallTimes } from '../wall-time.ts';
 import type { Inputs } from './inputs.ts';
@@ -12,7 +12,7 @@ export async function surveyNodes(
   channel: Pick<PeerChannel, 'call'>,
   inputs: Inputs,
   voters: readonly string[],
-  { lastSeenMs, nowMs }: Pick<Sight, 'lastSeenMs' | 'nowMs'>,
+  { lastSeenMs, nowMs }: Pick<Observation, 'lastSeenMs' | 'nowMs'>,
 ): Promise<readonly Surveyed[]> {
   const iso = wallTimes(nowMs, clock.wallClock());
   const asked = inputs.cards.map(async ({ card: { id, name } }): Promise<Surveyed> => {

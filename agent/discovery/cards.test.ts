@@ -7,7 +7,7 @@ import type { SignedCard } from '../records/signed-card.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { createCards } from './cards.ts';
 import type { PeerChannel } from './channel/channel.ts';
-import type { Presence } from './liveness.ts';
+import type { Liveness } from './liveness.ts';
 import { createRefusals } from './refusals.ts';
 import { identityOf, keyOf, RANGE, signedOf } from './testing/peers.ts';
 
@@ -38,7 +38,7 @@ test('a neighbour whose new card only newer agents can read stays known by its l
       evicted: new Set(),
       range: RANGE,
     }),
-    presence: {} as Presence,
+    presence: {} as Liveness,
     refusals: createRefusals({ log, now, wallClock: () => new Date(0) }),
   });
   const known = async () => {

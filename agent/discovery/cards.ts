@@ -12,7 +12,7 @@ import type { PeerChannel } from './channel/channel.ts';
 import type { Refused } from './channel/envelope.ts';
 import type { ChannelSelf, Peer } from './channel/types.ts';
 import { type CardTable, hashesOf, learn, without } from './known-cards.ts';
-import type { Presence } from './liveness.ts';
+import type { Liveness } from './liveness.ts';
 import type { Refusals } from './refusals.ts';
 
 interface CardsDeps {
@@ -22,7 +22,7 @@ interface CardsDeps {
   readonly random: () => number;
   readonly channel: PeerChannel;
   readonly self: () => ChannelSelf | undefined;
-  readonly presence: Presence;
+  readonly presence: Liveness;
   readonly refusals: Refusals;
 }
 

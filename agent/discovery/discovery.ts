@@ -20,7 +20,7 @@ import { type Clones, createClones } from './clones.ts';
 import { createKeyring, type DiscoveryKey } from './cluster-keys.ts';
 import { knocksController } from './knocks.ts';
 import { linksController } from './links.ts';
-import { createPresence } from './liveness.ts';
+import { createLiveness } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
 import { createOwnPast, type OwnPast } from './own-past.ts';
 import { createRefusals, type Refusals } from './refusals.ts';
@@ -109,7 +109,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     look: (address) => void channel.call({ address, port: last.port }, 'card', {}),
     believed: clones.told,
   });
-  const presence = createPresence(() => channel);
+  const presence = createLiveness(() => channel);
   const cards = createCards({
     stateFolder: paths.state,
     log,

@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import type { Contact } from '../engine/resources.ts';
 import { refusedKeyOf } from '../identity/refused-key.ts';
-import { gather } from '../node/node-facts.ts';
+import { readFacts } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { beaconKey, claimOf, decodeBeacon, refusedBeacon } from './beacon.ts';
@@ -22,7 +22,7 @@ test('an invalid key text always derives the same proof, on every machine', () =
 test('a node with an invalid key text holds no key, and says what is wrong and what to do', async (t) => {
   const { paths, environment } = makeSandbox(t);
   const given = { ...environment, CLUSTER_AUTH_KEY: TEXT };
-  const facts = await gather(paths, given, { mayCreateIdentity: true });
+  const facts = await readFacts(paths, given, { mayCreateIdentity: true });
   assert.equal(facts.key, undefined);
   assert.equal(facts.refusedKey?.fingerprint, refusedKey.fingerprint);
   const [condition] = conditionsOf(facts, [], [], 0);
@@ -32,12 +32,12 @@ test('a node with an invalid key text holds no key, and says what is wrong and w
   assert.match(condition.evidence ?? '', /it is not base64; expected base64 of 32 bytes/);
   assert.match(condition.endedBy, /openssl rand -base64 32/);
   assert.ok(!JSON.stringify(condition).includes(TEXT));
-  const again = await gather(paths, given, { mayCreateIdentity: true, before: facts });
+  const again = await readFacts(paths, given, { mayCreateIdentity: true, before: facts });
   assert.equal(again.refusedKey, facts.refusedKey, 'it is stretched once');
 
   mkdirSync(path.join(paths.seed, 'clusteros'), { recursive: true });
   writeFileSync(path.join(paths.seed, 'clusteros', 'cluster.key'), Buffer.alloc(32, 7).toString('base64'));
-  const mended = await gather(paths, given, { mayCreateIdentity: true, before: facts });
+  const mended = await readFacts(paths, given, { mayCreateIdentity: true, before: facts });
   assert.deepEqual([mended.key, mended.refusedKey], [Buffer.alloc(32, 7), undefined]);
 });
 

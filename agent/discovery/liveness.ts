@@ -4,7 +4,7 @@ import type { Peer } from './channel/types.ts';
 import { judge, type Standing } from './clones.ts';
 
 /** The run of each node that we have last talked to: a third node sees two machines with one identity first. */
-export interface Presence {
+export interface Liveness {
   /**
    * Whether this run counts as the node. When another run of it has answered elsewhere, that one is asked whether it
    * still lives; if so, the one that must give up the identity is refused.
@@ -21,7 +21,7 @@ interface Run {
 const PROBE_MS = 2_000;
 const MOST = 2_000;
 
-export function createPresence(channel: () => PeerChannel): Presence {
+export function createLiveness(channel: () => PeerChannel): Liveness {
   const runs = new Map<string, Run>();
   return {
     async check(peer) {

@@ -14,7 +14,7 @@ import { createCardSaver, loadCards, SAVE_MS } from './cards-file.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import type { Peer } from './channel/types.ts';
 import { createClones } from './clones.ts';
-import { createPresence } from './liveness.ts';
+import { createLiveness } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
 import { createOwnPast, pastOf } from './own-past.ts';
 import { cardOf, identityOf, keyOf, signedOf, tableOf } from './testing/peers.ts';
@@ -111,7 +111,7 @@ test('a third node refuses the younger of two machines with one identity, not a 
         : { failed: 'connection refused' };
     },
   } as unknown as PeerChannel;
-  const presence = createPresence(() => channel);
+  const presence = createLiveness(() => channel);
   assert.equal(await presence.check(peer('192.168.1.5', 'aa')), undefined);
   assert.equal(await presence.check(peer('192.168.1.6', 'aa')), undefined, 'another link of the same run');
   assert.equal(await presence.check(peer('192.168.1.5', 'aa')), undefined);

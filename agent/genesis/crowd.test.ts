@@ -4,17 +4,17 @@ import { identityFromSeed } from '../identity/identity.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
 import { answerPromise, countPromises, mayVote, type PromiseAnswer } from './genesis.ts';
-import { signBirth, uuidOf } from './genesis-record.ts';
-import { sightOf } from './testing/observation.ts';
+import { signGenesis, uuidOf } from './genesis-record.ts';
+import { observationOf } from './testing/observation.ts';
 
 const identityOf = (byte: number) => identityFromSeed(Buffer.alloc(32, byte), new Date(0));
 const SELF = identityOf(1);
 const [OTHER, THIRD, FOURTH] = [2, 3, 4].map((byte) => identityOf(byte).id) as [string, string, string];
 const ROUND_ONE = uuidOf(1, 'aaaaaaaa-0000-4000-8000-000000000000');
 const PROMISE = { round: 1, founder: OTHER, uuid: ROUND_ONE, expect: 3 };
-const GENESIS = signBirth(identityOf(2), { uuid: ROUND_ONE, expect: 3 });
+const GENESIS = signGenesis(identityOf(2), { uuid: ROUND_ONE, expect: 3 });
 
-const sight = (known: readonly string[]) => sightOf(SELF.id, { present: [OTHER, THIRD], known });
+const sight = (known: readonly string[]) => observationOf(SELF.id, { present: [OTHER, THIRD], known });
 const THREE = sight([OTHER, THIRD]);
 const FOUR = sight([OTHER, THIRD, FOURTH]);
 

@@ -1,5 +1,5 @@
 import type { Durable } from './durable.ts';
-import type { Sight } from './observation.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * Two majorities of E machines overlap only while there are no more than E: of six machines that expect three, two
@@ -12,7 +12,7 @@ import type { Sight } from './observation.ts';
  */
 export function crowdOf(
   { crowd = 0 }: Pick<Durable, 'crowd'>,
-  { known, expect, bootstrap }: Pick<Sight, 'known' | 'expect' | 'bootstrap'>,
+  { known, expect, bootstrap }: Pick<Observation, 'known' | 'expect' | 'bootstrap'>,
 ): number | undefined {
   if (expect === undefined || bootstrap) return undefined;
   const most = Math.max(crowd, known.length + 1);

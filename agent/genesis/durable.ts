@@ -6,7 +6,7 @@ import { AgentError } from '../errors.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { files } from '../host.ts';
 import { conditionOf, type FoundCondition } from '../node/status.ts';
-import { birthSchema, expectSchema, nodeIdSchema, uuidSchema } from './genesis-record.ts';
+import { expectSchema, genesisSchema, nodeIdSchema, uuidSchema } from './genesis-record.ts';
 
 /** A node promises one founder per round, and the promise survives crashes: see genesis.ts. */
 export interface FoundingPromise {
@@ -56,7 +56,7 @@ export const promiseSchema = z.object({
 const fileSchema = z.object({
   version: z.literal(1),
   promise: promiseSchema.optional(),
-  genesis: birthSchema.optional(),
+  genesis: genesisSchema.optional(),
   crowd: z.int().min(1).optional(),
   confirmed: z.boolean().optional(),
   started: z.boolean().optional(),

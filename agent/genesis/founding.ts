@@ -14,17 +14,23 @@ import {
   planGenesis,
 } from './genesis.ts';
 import {
-  birthSchema,
   carriersOf,
   expectSchema,
-  isBirth,
+  genesisSchema,
   isConfirmed,
-  signBirth,
+  isSignedGenesis,
+  signGenesis,
   uuidOf,
   uuidSchema,
 } from './genesis-record.ts';
-import type { Sight } from './observation.ts';
-import { answerAdopt, heirsToDecline, type Meeting, type OwnCluster, planMeeting } from './two-clusters.ts';
+import type { Observation } from './observation.ts';
+import {
+  answerAdopt,
+  heirsToDecline,
+  type OwnCluster,
+  planTwoClusters,
+  type TwoClustersStep,
+} from './two-clusters.ts';
 import { withAdopted, withConfirmation, withFounded, withPromise } from './votes.ts';
 
 /** Carries out the decisions of genesis.ts and two-clusters.ts: asks other nodes over the peer channel and answers them. */
@@ -38,7 +44,7 @@ export type FoundingKind = 'promise' | 'adopt';
 
 export interface FoundingView {
   readonly step: GenesisStep;
-  readonly meeting: Meeting;
+  readonly meeting: TwoClustersStep;
   /** Monotonic ms since when another cluster is here. */
   readonly conflictSinceMs?: number | undefined;
   /** Nodes that expect another number of machines. */
@@ -48,7 +54,7 @@ export interface FoundingView {
 interface FoundingDeps {
   readonly self: Pick<Identity, 'id' | 'seed'>;
   readonly keeper: Keeper;
-  readonly sight: () => Sight;
+  readonly sight: () => Observation;
   /** @throws AgentError `node.silent` whatever keeps the other from answering in time */
   readonly call: (id: string, kind: FoundingKind, body: unknown) => Promise<unknown>;
   /** As crypto.randomUUID makes them. */
@@ -69,7 +75,7 @@ const adoptSchema = z.object({ uuid: uuidSchema });
 const answerSchema = z.object({
   accepted: z.boolean(),
   promise: promiseSchema.optional(),
-  genesis: birthSchema.optional(),
+  genesis: genesisSchema.optional(),
   expects: z.union([expectSchema, z.literal('none')]).optional(),
   crowd: z.int().min(1).max(1_000_000).optional(),
 });
@@ -100,7 +106,11 @@ export function createFounding(deps: FoundingDeps): Founding {
   }
 
   /** Accept a genesis instead of the one before; the asked node must say that it still carries it. */
-  async function take({ genesis, ask, why }: Offer, before: Genesis | undefined, now: Sight): Promise<void> {
+  async function take(
+    { genesis, ask, why }: Offer,
+    before: Genesis | undefined,
+    now: Observation,
+  ): Promise<void> {
     const recovered = before !== undefined && genesis.ancestors?.includes(before.uuid) === true;
     const settled = recovered || isConfirmed(genesis, carriersOf(genesis, now));
     leaving = before !== undefined;
@@ -133,7 +143,7 @@ export function createFounding(deps: FoundingDeps): Founding {
         await found(deps, { uuid: uuidOf(0, randomUuid()), expect: step.expect }, false);
       if (step.kind === 'adopt') await take({ ...step, why: 'it is running' }, undefined, now);
       await decline(deps, { ...own, durable }, now);
-      const meeting = planMeeting({ ...own, durable: keeper.now(), conflictSinceMs }, now);
+      const meeting = planTwoClusters({ ...own, durable: keeper.now(), conflictSinceMs }, now);
       // Also while the other one has not answered yet.
       conflictSinceMs = meeting.kind === 'none' ? undefined : (conflictSinceMs ?? now.nowMs);
       if (meeting.kind === 'leave') await take(meeting, durable.genesis, now);
@@ -163,7 +173,7 @@ async function askAll(call: Call, to: readonly string[], request: PromiseRequest
       const read = answerSchema.safeParse(await call(id, 'promise', request).catch(silent));
       if (!read.success) return;
       const { genesis, ...answer } = read.data;
-      answers.set(id, { ...answer, ...(isBirth(genesis) ? { genesis } : {}) });
+      answers.set(id, { ...answer, ...(isSignedGenesis(genesis) ? { genesis } : {}) });
     }),
   );
   return answers;
@@ -181,13 +191,13 @@ async function found(
   { uuid, expect }: Pick<Genesis, 'uuid' | 'expect'>,
   agreed: boolean,
 ): Promise<void> {
-  const genesis = signBirth(self, { uuid, expect });
+  const genesis = signGenesis(self, { uuid, expect });
   const after = await keeper.change((durable) => withFounded(durable, genesis, agreed));
   if (after.genesis?.uuid === uuid) log.info('founded a cluster', { cluster: uuid, expect });
 }
 
 /** The number of known machines is stored before any decision: after a cut we would see fewer. */
-async function count({ keeper, log }: FoundingDeps, now: Sight): Promise<void> {
+async function count({ keeper, log }: FoundingDeps, now: Observation): Promise<void> {
   const { confirmed, crowd } = keeper.now();
   const known = crowdOf(keeper.now(), now);
   if (confirmed || known === undefined || known === crowd) return;
@@ -195,13 +205,13 @@ async function count({ keeper, log }: FoundingDeps, now: Sight): Promise<void> {
   log.warning('more machines than expected: no cluster begins', { known, expect: now.expect });
 }
 
-async function confirm({ keeper, log }: FoundingDeps, now: Sight): Promise<void> {
+async function confirm({ keeper, log }: FoundingDeps, now: Observation): Promise<void> {
   if (withConfirmation(keeper.now(), now) === undefined) return;
   const { genesis, confirmed } = await keeper.change((durable) => withConfirmation(durable, now));
   if (confirmed) log.info('the cluster is confirmed', { cluster: genesis?.uuid });
 }
 
-async function decline({ keeper, log }: FoundingDeps, own: OwnCluster, now: Sight): Promise<void> {
+async function decline({ keeper, log }: FoundingDeps, own: OwnCluster, now: Observation): Promise<void> {
   const heirs = heirsToDecline(own, now);
   if (heirs.length === 0) return;
   await keeper.change((durable) => {

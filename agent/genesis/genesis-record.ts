@@ -13,7 +13,7 @@ export const nodeIdSchema = z.string().regex(NODE_ID);
 export const uuidSchema = z.string().regex(UUID);
 export const expectSchema = z.int().min(1).max(1000);
 
-export const birthSchema = z.object({
+export const genesisSchema = z.object({
   uuid: uuidSchema,
   founder: nodeIdSchema,
   expect: expectSchema.optional(),
@@ -22,7 +22,7 @@ export const birthSchema = z.object({
 });
 
 /** The genesis of a new cluster, signed by the node that founds it. */
-export function signBirth(
+export function signGenesis(
   founder: Pick<Identity, 'id' | 'seed'>,
   birth: { uuid: string; expect?: number | undefined; ancestors?: readonly string[] | undefined },
 ): Genesis {
@@ -38,8 +38,8 @@ export function signBirth(
 }
 
 /** Whether the founder signed this. False for anything that is not a genesis; never throws on hostile input. */
-export function isBirth(value: unknown): value is Genesis {
-  const read = birthSchema.safeParse(value);
+export function isSignedGenesis(value: unknown): value is Genesis {
+  const read = genesisSchema.safeParse(value);
   if (!read.success) return false;
   try {
     const key = base58.decode(read.data.founder);

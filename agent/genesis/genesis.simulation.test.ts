@@ -1,15 +1,15 @@
 import * as assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Random, randomFrom } from '../testing/random.ts';
-import { createWorld, type World } from './testing/simulated-network.ts';
+import { type SimulatedNetwork, simulateNetwork } from './testing/simulated-network.ts';
 
 /** Enough to meet rare orders of events; `CLUSTEROS_SCHEDULES=20000` for a night. */
 const SCHEDULES = Number(process.env.CLUSTEROS_SCHEDULES ?? 300);
 
-const geneses = (world: World) =>
+const geneses = (world: SimulatedNetwork) =>
   new Set(world.machines.flatMap(({ disk }) => (disk.genesis ? [disk.genesis.uuid] : [])));
-const all = (world: World) => world.machines.map((_, index) => index);
-const startAll = (world: World) => {
+const all = (world: SimulatedNetwork) => world.machines.map((_, index) => index);
+const startAll = (world: SimulatedNetwork) => {
   for (const machine of world.machines) machine.start();
 };
 
@@ -19,7 +19,7 @@ describe('genesis, simulated', () => {
     for (let seed = 1; seed <= SCHEDULES; seed++) {
       const random = randomFrom(seed);
       const size = 2 + random.below(5);
-      const world = createWorld({ size, random, expect: size });
+      const world = simulateNetwork({ size, random, expect: size });
       await (seed % 2 === 0 ? trouble : malice)(world, random, 60_000 + random.below(300_000));
       if (world.everFounded.size > 1) rivals += 1;
       assert.ok(world.everConfirmed.size <= 1, `seed ${seed}: two confirmed clusters`);
@@ -39,7 +39,7 @@ describe('genesis, simulated', () => {
 
   test('two halves of six machines both wait, and become one cluster when they meet', async () => {
     for (let seed = 1; seed <= 20; seed++) {
-      const world = createWorld({ size: 6, random: randomFrom(seed), expect: 6 });
+      const world = simulateNetwork({ size: 6, random: randomFrom(seed), expect: 6 });
       world.groups = [
         [0, 1, 2],
         [3, 4, 5],
@@ -60,7 +60,7 @@ describe('genesis, simulated', () => {
   test('six machines that expect three begin no cluster until six are expected', async () => {
     for (let seed = 1; seed <= 30; seed++) {
       const random = randomFrom(seed);
-      const world = createWorld({ size: 6, random, expect: 3 });
+      const world = simulateNetwork({ size: 6, random, expect: 3 });
       startAll(world);
       // Cut at the worst moment: a founder has the promises, and nobody has confirmed what it founds.
       for (let left = 30; left > 0 && world.everFounded.size === 0; left--) await world.run(100);
@@ -89,7 +89,7 @@ describe('genesis, simulated', () => {
   test('machines that arrive one by one join a smaller expected cluster, and begin no second', async () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = randomFrom(seed);
-      const world = createWorld({ size: 6, random, expect: 3 });
+      const world = simulateNetwork({ size: 6, random, expect: 3 });
       for (const machine of world.machines) {
         machine.start();
         await world.run(random.below(8_000));
@@ -113,7 +113,7 @@ describe('genesis, simulated', () => {
 
   test('machines that start faster than news travels still form one cluster', async () => {
     for (let seed = 1; seed <= 20; seed++) {
-      const world = createWorld({
+      const world = simulateNetwork({
         size: 6,
         random: randomFrom(seed),
         expect: 6,
@@ -139,7 +139,7 @@ describe('genesis, simulated', () => {
 
   test('four of six begin, and the other two join later', async () => {
     for (let seed = 1; seed <= 20; seed++) {
-      const world = createWorld({ size: 6, random: randomFrom(seed), expect: 6 });
+      const world = simulateNetwork({ size: 6, random: randomFrom(seed), expect: 6 });
       world.groups = [
         [1, 2, 4, 5],
         [0, 3],
@@ -156,7 +156,7 @@ describe('genesis, simulated', () => {
   });
 
   test('a founder that fails with the promises is replaced after a minute, and follows later', async () => {
-    const world = createWorld({ size: 5, random: randomFrom(7), expect: 5 });
+    const world = simulateNetwork({ size: 5, random: randomFrom(7), expect: 5 });
     startAll(world);
     const [founder] = world.machines;
     assert.ok(founder);
@@ -174,7 +174,7 @@ describe('genesis, simulated', () => {
     let splits = 0;
     for (let seed = 1; seed <= SCHEDULES; seed++) {
       const random = randomFrom(seed);
-      const world = createWorld({ size: 2 + random.below(5), random });
+      const world = simulateNetwork({ size: 2 + random.below(5), random });
       world.loss = random.pick([0, 0.1, 0.3]);
       for (const machine of world.machines) {
         machine.start();
@@ -196,7 +196,7 @@ describe('genesis, simulated', () => {
 
   test('a founder that left and returns does not begin its cluster again', async () => {
     for (const expect of [undefined, 3]) {
-      const world = createWorld({ size: 3, random: randomFrom(5), expect });
+      const world = simulateNetwork({ size: 3, random: randomFrom(5), expect });
       startAll(world);
       await world.run(60_000);
       const founder = world.machines.find(({ id, disk }) => id === disk.genesis?.founder);
@@ -213,7 +213,7 @@ describe('genesis, simulated', () => {
 
   test('two provisional clusters that meet become one; the one without data gives way', async () => {
     for (let seed = 1; seed <= 50; seed++) {
-      const world = createWorld({ size: 2, random: randomFrom(seed) });
+      const world = simulateNetwork({ size: 2, random: randomFrom(seed) });
       const [one, other] = world.machines;
       assert.ok(one && other);
       world.groups = [[0], [1]];
@@ -237,7 +237,7 @@ describe('genesis, simulated', () => {
   });
 
   test('two clusters of two that meet are reported on both sides, and no node switches', async () => {
-    const world = createWorld({ size: 4, random: randomFrom(3) });
+    const world = simulateNetwork({ size: 4, random: randomFrom(3) });
     world.groups = [
       [0, 1],
       [2, 3],
@@ -255,14 +255,14 @@ describe('genesis, simulated', () => {
   });
 
   test('a machine with a join list never begins a cluster alone', async () => {
-    const world = createWorld({ size: 1, random: randomFrom(1), joins: true });
+    const world = simulateNetwork({ size: 1, random: randomFrom(1), joins: true });
     startAll(world);
     await world.run(300_000);
     assert.deepEqual(world.machines[0]?.view?.step, { kind: 'wait', for: 'join' });
   });
 });
 
-async function trouble(world: World, random: Random, ms: number): Promise<void> {
+async function trouble(world: SimulatedNetwork, random: Random, ms: number): Promise<void> {
   world.loss = random.pick([0, 0.1, 0.3, 0.6]);
   const end = world.nowMs() + ms;
   while (world.nowMs() < end) {
@@ -278,7 +278,7 @@ async function trouble(world: World, random: Random, ms: number): Promise<void> 
 }
 
 /** Cut the machines apart whenever a genesis is neither confirmed nor lost: what is worst for agreement. */
-async function malice(world: World, random: Random, ms: number): Promise<void> {
+async function malice(world: SimulatedNetwork, random: Random, ms: number): Promise<void> {
   const end = world.nowMs() + ms;
   startAll(world);
   let known = 0;

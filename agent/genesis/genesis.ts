@@ -2,7 +2,7 @@ import type { Genesis } from '../engine/resources.ts';
 import { crowdOf } from './crowd.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { isConfirmed, majorityOf, roundOf, uuidOf } from './genesis-record.ts';
-import type { Sight } from './observation.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * How a cluster begins, without effects: Paxos (Lamport, "Paxos Made Simple") among the E expected nodes, where to
@@ -67,7 +67,7 @@ const UNMET_MS = 60_000;
  */
 export function planGenesis(
   durable: Durable,
-  sight: Sight,
+  sight: Observation,
   random: string,
   heldSinceMs: number,
   competing?: FoundingPromise,
@@ -82,7 +82,10 @@ export function planGenesis(
 }
 
 /** An active genesis that this node may accept: its founder is here and carries it, or enough nodes do. Pure. */
-function adoptable(durable: Durable, sight: Sight): Extract<GenesisStep, { kind: 'adopt' }> | undefined {
+function adoptable(
+  durable: Durable,
+  sight: Observation,
+): Extract<GenesisStep, { kind: 'adopt' }> | undefined {
   const { sightings, present } = sight;
   const living = sightings
     .map((sighting) => ({ ...sighting, confirmed: isConfirmed(sighting.genesis, sighting.carriers) }))
@@ -112,7 +115,7 @@ function adoptable(durable: Durable, sight: Sight): Extract<GenesisStep, { kind:
  * May we carry this genesis, although it is not confirmed? Not against our promise, nor back to an older round; as one
  * of more machines than are expected only what we promised before we knew.
  */
-export function mayVote(durable: Durable, genesis: Genesis, sight: Sight): boolean {
+export function mayVote(durable: Durable, genesis: Genesis, sight: Observation): boolean {
   const { promise, genesis: held } = durable;
   const round = roundOf(genesis);
   if (genesis.expect === undefined) return held === undefined;
@@ -124,7 +127,7 @@ export function mayVote(durable: Durable, genesis: Genesis, sight: Sight): boole
  * Our genesis is unconfirmed and cannot be confirmed: others carry rival ones, or its founder is gone. Rivals may not
  * have heard of it yet: a founder that began the next round at once would always be ahead of the news.
  */
-function isStuck({ genesis, confirmed }: Durable, sight: Sight, heldSinceMs: number): boolean {
+function isStuck({ genesis, confirmed }: Durable, sight: Observation, heldSinceMs: number): boolean {
   if (genesis === undefined || confirmed || genesis.expect !== sight.expect || sight.expect === undefined)
     return false;
   const rivals = sight.sightings.some(
@@ -137,7 +140,7 @@ function isStuck({ genesis, confirmed }: Durable, sight: Sight, heldSinceMs: num
 
 function withExpectation(
   durable: Durable,
-  sight: Sight,
+  sight: Observation,
   expect: number,
   random: string,
   competing: FoundingPromise | undefined,
@@ -172,7 +175,7 @@ function withExpectation(
   return { kind: 'propose', promise: next, to };
 }
 
-function withoutExpectation(sight: Sight): GenesisStep {
+function withoutExpectation(sight: Observation): GenesisStep {
   const { nowMs, startedMs, present, joins, self, newestContactMs } = sight;
   const age = nowMs - startedMs;
   if (sight.unproven && age < UNPROVEN_MS) return { kind: 'wait', for: 'settling' };
@@ -195,7 +198,7 @@ function withoutExpectation(sight: Sight): GenesisStep {
  */
 export function answerPromise(
   durable: Durable,
-  sight: Sight,
+  sight: Observation,
   asker: string,
   { promise: asked, yielded }: PromiseRequest,
   holdsData = false,
@@ -257,7 +260,7 @@ export function countPromises(
 }
 
 /** Not seen for a minute; after our own start we have to look for a minute first. */
-function isLost(id: string, { lastSeenMs, nowMs, startedMs, present }: Sight): boolean {
+function isLost(id: string, { lastSeenMs, nowMs, startedMs, present }: Observation): boolean {
   if (present.includes(id)) return false;
   return nowMs - (lastSeenMs.get(id) ?? startedMs) >= FOUNDER_LOST_MS;
 }

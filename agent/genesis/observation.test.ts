@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Contact } from '../engine/resources.ts';
 import { planGenesis } from './genesis.ts';
 import { createObserver } from './observation.ts';
-import { sightOf } from './testing/observation.ts';
+import { observationOf } from './testing/observation.ts';
 
 const SETTINGS = { consensus: { bootstrap: false }, discovery: { join: [] } } as never;
 const heard: Contact = { address: '10.0.0.2', peerPort: 7947, via: 'beacon', id: 'other', heardMs: 0 };
@@ -39,7 +39,7 @@ test('a node that hears a beacon gives its sender a minute to authenticate befor
 test('machines begin no cluster while one in their join list may still be starting', () => {
   const met = { expect: undefined, joins: true, present: ['other'], newestContactMs: 0 };
   const decided = (nowMs: number, unmetJoin: boolean) =>
-    planGenesis({}, sightOf('me', { ...met, nowMs, unmetJoin }), '', 0);
+    planGenesis({}, observationOf('me', { ...met, nowMs, unmetJoin }), '', 0);
   assert.equal(decided(20_000, false).kind, 'found');
   assert.deepEqual(decided(20_000, true), { kind: 'wait', for: 'join' });
   assert.equal(decided(61_000, true).kind, 'found');

@@ -1,9 +1,9 @@
 import type { Settings } from '../config/settings.ts';
 import type { Card, Contact, Genesis, Gossip, KnownCard, Mesh } from '../engine/resources.ts';
-import { isBirth } from './genesis-record.ts';
+import { isSignedGenesis } from './genesis-record.ts';
 
 /** What a node sees when it decides. Times are monotonic ms of this agent. */
-export interface Sight {
+export interface Observation {
   readonly self: string;
   readonly nowMs: number;
   /** Since when others could be seen; time in which this agent did not come to look does not count. */
@@ -38,10 +38,10 @@ export interface Sighting {
 
 /** Combines discovery, gossip and mesh into the input of genesis.ts, and remembers when each node was last present. */
 interface Observer {
-  look(inputs: SightInputs): Sight;
+  look(inputs: ObservationInputs): Observation;
 }
 
-export interface SightInputs {
+export interface ObservationInputs {
   readonly self: string;
   readonly nowMs: number;
   readonly settings: Pick<Settings, 'consensus' | 'discovery'>;
@@ -77,7 +77,7 @@ export function createObserver(startedMs: number): Observer {
     const known = births.get(text);
     if (known !== undefined) return known;
     if (births.size > 200) births.clear();
-    const verdict = isBirth(value);
+    const verdict = isSignedGenesis(value);
     births.set(text, verdict);
     return verdict;
   };

@@ -2,21 +2,21 @@
 import { test } from 'node:test';
 import { matchesGolden } from '../../qemu/golden.ts';
 import { randomFrom } from '../testing/random.ts';
-import { createWorld, type World } from './testing/simulated-network.ts';
+import { type SimulatedNetwork, simulateNetwork } from './testing/simulated-network.ts';
 import { type Transcript, transcribe } from './testing/transcript.ts';
 
 async function compare(
   name: string,
   options: { readonly size: number; readonly expect?: number },
-  story: (world: World, transcript: Transcript) => Promise<void>,
+  story: (world: SimulatedNetwork, transcript: Transcript) => Promise<void>,
 ): Promise<void> {
-  const world = createWorld({ ...options, random: randomFrom(1) });
+  const world = simulateNetwork({ ...options, random: randomFrom(1) });
   const transcript = transcribe(world);
   await story(world, transcript);
   await matchesGolden(new URL(`testdata/${name}.txt`, import.meta.url), transcript.text());
 }
 
-const startAll = ({ machines }: World) => {
+const startAll = ({ machines }: SimulatedNetwork) => {
   for (const machine of machines) machine.start();
 };
 

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { identityFromSeed } from '../identity/identity.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
-import { signBirth, uuidOf } from './genesis-record.ts';
-import type { Sight } from './observation.ts';
-import { sightOf } from './testing/observation.ts';
-import { heirsToDecline, type OwnCluster, planMeeting } from './two-clusters.ts';
+import { signGenesis, uuidOf } from './genesis-record.ts';
+import type { Observation } from './observation.ts';
+import { observationOf } from './testing/observation.ts';
+import { heirsToDecline, type OwnCluster, planTwoClusters } from './two-clusters.ts';
 
 const [SELF, SECOND, CUT_OFF] = [1, 2, 3].map((byte) =>
   identityFromSeed(Buffer.alloc(32, byte), new Date(0)),
@@ -16,13 +16,17 @@ const [SELF, SECOND, CUT_OFF] = [1, 2, 3].map((byte) =>
   ReturnType<typeof identityFromSeed>,
 ];
 const uuid = (digit: string) => uuidOf(0, `${digit.repeat(8)}-0000-4000-8000-000000000000`);
-const OURS = signBirth(SELF, { uuid: uuid('a'), expect: 3 });
-const HEIR = signBirth(CUT_OFF, { uuid: uuid('b'), expect: 1, ancestors: [OURS.uuid] });
-const HEIR_OF_HEIR = signBirth(CUT_OFF, { uuid: uuid('c'), expect: 1, ancestors: [HEIR.uuid, OURS.uuid] });
+const OURS = signGenesis(SELF, { uuid: uuid('a'), expect: 3 });
+const HEIR = signGenesis(CUT_OFF, { uuid: uuid('b'), expect: 1, ancestors: [OURS.uuid] });
+const HEIR_OF_HEIR = signGenesis(CUT_OFF, { uuid: uuid('c'), expect: 1, ancestors: [HEIR.uuid, OURS.uuid] });
 const VOTERS = [SELF.id, SECOND.id, CUT_OFF.id];
 
-const sight = (genesis = HEIR, more: Partial<Sight> = {}) =>
-  sightOf(SELF.id, { present: [CUT_OFF.id], sightings: [{ genesis, carriers: [CUT_OFF.id] }], ...more });
+const sight = (genesis = HEIR, more: Partial<Observation> = {}) =>
+  observationOf(SELF.id, {
+    present: [CUT_OFF.id],
+    sightings: [{ genesis, carriers: [CUT_OFF.id] }],
+    ...more,
+  });
 const own = (durable: Partial<Durable> = {}, more: Partial<OwnCluster> = {}): OwnCluster => ({
   durable: { genesis: OURS, confirmed: true, started: true, voters: VOTERS, ...durable },
   hasData: true,
@@ -32,7 +36,7 @@ const own = (durable: Partial<Durable> = {}, more: Partial<OwnCluster> = {}): Ow
 });
 
 test('without a quorum, a node follows a cluster that an operator recovered', () => {
-  assert.equal(planMeeting(own(), sight()).kind, 'leave');
+  assert.equal(planTwoClusters(own(), sight()).kind, 'leave');
 });
 
 test('a cluster with a quorum never follows a recovered one without a command', () => {
@@ -40,10 +44,10 @@ test('a cluster with a quorum never follows a recovered one without a command', 
   assert.deepEqual(heirsToDecline(own(), sight()), []);
   // After a power cut: no quorum for long.
   const noted = { notFollowed: [HEIR.uuid] };
-  assert.equal(planMeeting(own(noted), sight()).kind, 'conflict');
-  assert.equal(planMeeting(own(noted), sight(HEIR_OF_HEIR)).kind, 'conflict');
-  assert.equal(planMeeting(own({ ...noted, follow: CUT_OFF.id }), sight()).kind, 'leave');
-  assert.equal(planMeeting(own({ ...noted, follow: SECOND.id }), sight()).kind, 'conflict');
+  assert.equal(planTwoClusters(own(noted), sight()).kind, 'conflict');
+  assert.equal(planTwoClusters(own(noted), sight(HEIR_OF_HEIR)).kind, 'conflict');
+  assert.equal(planTwoClusters(own({ ...noted, follow: CUT_OFF.id }), sight()).kind, 'leave');
+  assert.equal(planTwoClusters(own({ ...noted, follow: SECOND.id }), sight()).kind, 'conflict');
 });
 
 test('a declined recovered cluster stays declined after a later power cut', async () => {
@@ -71,7 +75,7 @@ test('voters that return after a power cut wait for their quorum first', () => {
     { genesis: OURS, carriers: [SECOND.id] },
   ];
   const back = sight(HEIR, { present: [CUT_OFF.id, SECOND.id], sightings: both });
-  assert.equal(planMeeting(own(), back).kind, 'conflict');
+  assert.equal(planTwoClusters(own(), back).kind, 'conflict');
   // The second voter has gone over, or is not there.
-  assert.equal(planMeeting(own(), sight(HEIR, { present: [CUT_OFF.id], sightings: both })).kind, 'leave');
+  assert.equal(planTwoClusters(own(), sight(HEIR, { present: [CUT_OFF.id], sightings: both })).kind, 'leave');
 });

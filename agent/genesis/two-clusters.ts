@@ -2,7 +2,7 @@ import type { Genesis } from '../engine/resources.ts';
 import type { Durable } from './durable.ts';
 import { mayVote } from './genesis.ts';
 import { isConfirmed, majorityOf } from './genesis-record.ts';
-import type { Sight, Sighting } from './observation.ts';
+import type { Observation, Sighting } from './observation.ts';
 
 /** What a node knows of its own cluster when it meets another one. */
 export interface OwnCluster {
@@ -19,7 +19,7 @@ export interface OwnCluster {
   readonly conflictSinceMs?: number | undefined;
 }
 
-export type Meeting =
+export type TwoClustersStep =
   | { readonly kind: 'none' }
   /** @property ask a node that must say that it stands by it before ours is left */
   | {
@@ -39,7 +39,7 @@ const PATIENCE_MS = 15_000;
  * Two clusters meet. A provisional, empty one gives way; where data could be lost, no node switches and both report
  * it. Pure.
  */
-export function planMeeting(own: OwnCluster, sight: Sight): Meeting {
+export function planTwoClusters(own: OwnCluster, sight: Observation): TwoClustersStep {
   const { genesis } = own.durable;
   if (genesis === undefined) return { kind: 'none' };
   const others = sight.sightings.filter(
@@ -57,7 +57,12 @@ export function planMeeting(own: OwnCluster, sight: Sight): Meeting {
   return standing.length > 0 ? { kind: 'conflict', others: standing } : { kind: 'none' };
 }
 
-function reasonToLeave(own: OwnCluster, genesis: Genesis, other: Sighting, sight: Sight): string | undefined {
+function reasonToLeave(
+  own: OwnCluster,
+  genesis: Genesis,
+  other: Sighting,
+  sight: Observation,
+): string | undefined {
   const theirs = isConfirmed(other.genesis, other.carriers);
   if (isHeirOf(genesis, other)) {
     const { follow, notFollowed = [] } = own.durable;
@@ -100,7 +105,7 @@ function declined({ genesis: { uuid, ancestors = [] } }: Sighting, notFollowed: 
 }
 
 /** The quorum is about to come back: as many voters as it takes are here, and still of our cluster. */
-function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, sight: Sight): boolean {
+function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, sight: Observation): boolean {
   const carriers = sight.sightings.find((sighting) => sighting.genesis.uuid === genesis.uuid)?.carriers ?? [];
   const here = voters.filter(
     (id) => id === sight.self || (sight.present.includes(id) && carriers.includes(id)),
@@ -112,7 +117,7 @@ function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, sight: Sight
  * Clusters that were recovered from ours although ours has a quorum: by an isolated minority, from data that may be
  * older. Once seen, they are followed only on command, even if our quorum is lost later. Pure.
  */
-export function heirsToDecline(own: OwnCluster, sight: Sight): readonly string[] {
+export function heirsToDecline(own: OwnCluster, sight: Observation): readonly string[] {
   const { genesis, notFollowed = [] } = own.durable;
   if (genesis === undefined || own.quorum !== true) return [];
   return sight.sightings

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Genesis } from '../engine/resources.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { uuidOf } from './genesis-record.ts';
-import { sightOf } from './testing/observation.ts';
+import { observationOf } from './testing/observation.ts';
 import { withAdopted, withConfirmation, withFounded, withPromise } from './votes.ts';
 
 const genesisOf = (founder: string, round: number, expect: number | undefined = 3): Genesis => ({
@@ -14,7 +14,7 @@ const promiseOf = ({ uuid, founder }: Genesis, round: number): FoundingPromise =
   ...{ round, founder, uuid, expect: 3 },
 });
 const [OURS, THEIRS, LATER] = [genesisOf('a', 1), genesisOf('b', 1), genesisOf('b', 2)];
-const sight = sightOf('a');
+const sight = observationOf('a');
 
 test('a node proposes only what is later than its promise and its vote', () => {
   const ours = promiseOf(OURS, 1);
@@ -60,7 +60,8 @@ test('a founder that returns to its cluster never begins it again', () => {
 });
 
 test('a majority of the expected machines confirms a genesis, this node included', () => {
-  const carriedBy = (...carriers: string[]) => sightOf('a', { sightings: [{ genesis: OURS, carriers }] });
+  const carriedBy = (...carriers: string[]) =>
+    observationOf('a', { sightings: [{ genesis: OURS, carriers }] });
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy()), undefined);
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy('a')), undefined, 'our own card');
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy('b'))?.confirmed, true);

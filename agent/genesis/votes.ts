@@ -2,7 +2,7 @@ import type { Genesis } from '../engine/resources.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { mayVote } from './genesis.ts';
 import { carriersOf, isConfirmed, neededFor, roundOf } from './genesis-record.ts';
-import type { Sight } from './observation.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * What promises and votes change on the disk. A node decides, and then asks others or waits for the disk; meanwhile it
@@ -41,7 +41,7 @@ interface Adoption {
 export function withAdopted(
   durable: Durable,
   { genesis, before, held, settled }: Adoption,
-  sight: Sight,
+  sight: Observation,
 ): Durable | undefined {
   if (durable.genesis?.uuid !== before?.uuid) return undefined;
   if (!settled && !held && !mayVote(durable, genesis, sight)) return undefined;
@@ -56,7 +56,7 @@ export function withAdopted(
 }
 
 /** Enough nodes carry our genesis: from here on this node never leaves it for a vote. */
-export function withConfirmation(durable: Durable, sight: Sight): Durable | undefined {
+export function withConfirmation(durable: Durable, sight: Observation): Durable | undefined {
   const { genesis, confirmed } = durable;
   if (genesis === undefined || confirmed) return undefined;
   const carriers = new Set([...carriersOf(genesis, sight), sight.self]);

@@ -52,7 +52,11 @@ interface GatherOptions {
 }
 
 /** Look at every input once, take what is offered, and say what the node has. */
-export async function gather(paths: Paths, environment: Environment, options: GatherOptions): Promise<Facts> {
+export async function readFacts(
+  paths: Paths,
+  environment: Environment,
+  options: GatherOptions,
+): Promise<Facts> {
   const prepared = await attempt(() => prepareState(paths.state));
   const unwritable = prepared instanceof AgentError ? prepared : undefined;
   const made = await attempt(() => obtainIdentity(paths.state, options.mayCreateIdentity && !unwritable));

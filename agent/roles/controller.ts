@@ -14,7 +14,7 @@ import { settled, type Time, withDeadline } from './deadline.ts';
 import { createEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
 import type { ServiceAddresses } from './role-lease.ts';
-import { createSeat, type Seat } from './role-watch.ts';
+import { createRoleWatch, type RoleWatch } from './role-watch.ts';
 import type { StateKeepers } from './state-keeper.ts';
 import { followRoles } from './watch.ts';
 import { RESIGNED_ENDED_BY, type World, worldOf } from './world.ts';
@@ -57,7 +57,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   const { client, log, roles = ROLES, time = REAL_TIME } = deps;
   const instance = randomBytes(12).toString('hex');
   const stop = new AbortController();
-  let seats: readonly Seat[] | undefined;
+  let seats: readonly RoleWatch[] | undefined;
   let following: Promise<void> | undefined;
   let resigned: Obstacle | undefined;
   /** UUID of the cluster in which the roles were taken. */
@@ -69,9 +69,9 @@ export function createRoles(deps: RolesDeps): RolesController {
 
   const keeperOf = (role: Role) => deps.states?.keeperOf(role);
 
-  const seatsFor = (world: World): readonly Seat[] =>
+  const seatsFor = (world: World): readonly RoleWatch[] =>
     roles.map((role) =>
-      createSeat({
+      createRoleWatch({
         role,
         world,
         instance,

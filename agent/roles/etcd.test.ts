@@ -14,7 +14,7 @@ import { registryOf } from '../registry/reduce.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { fencedTxn } from './fence.ts';
 import { timingOf } from './lease.ts';
-import { createSeat } from './role-watch.ts';
+import { createRoleWatch } from './role-watch.ts';
 import { followRoles } from './watch.ts';
 import type { World } from './world.ts';
 
@@ -66,7 +66,7 @@ function candidate(t: TestContext, endpoint: string, id: string) {
     running: [],
   };
   let runs = false;
-  const seat = createSeat({
+  const seat = createRoleWatch({
     role: { name: 'page', placement: 'holder', units: () => [], health: async () => true },
     world,
     instance: id,

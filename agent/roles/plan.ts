@@ -2,7 +2,7 @@ import type { RoleState } from '../engine/resources.ts';
 import type { Move } from '../registry/registry.ts';
 import type { Obstacle } from '../workloads/workload.ts';
 import { freeFromMs, type LeaseTiming, type SeenKey, type Sighting } from './lease.ts';
-import type { TenureState } from './role-hold-state.ts';
+import type { HoldState } from './role-hold-state.ts';
 
 export interface Situation {
   readonly me: string;
@@ -10,7 +10,7 @@ export interface Situation {
   readonly may: true | Obstacle;
   /** etcd answers; without it a holder continues until its lease ends, and no other node starts. */
   readonly quorum: boolean;
-  readonly tenure: TenureState['state'];
+  readonly tenure: HoldState['state'];
   readonly sighting: Sighting | undefined;
   readonly turnMs: number;
   /** Of our tenure. */

@@ -1,8 +1,8 @@
 import type { SeenKey } from './lease.ts';
 import type { Pace, Terms } from './terms.ts';
 
-/** What a node knows of its tenure of one role, for `stepTenure`. */
-export interface TenureState {
+/** What a node knows of its tenure of one role, for `stepHold`. */
+export interface HoldState {
   readonly state: 'idle' | 'taking' | 'holding' | 'stopping';
   readonly terms: Terms;
   readonly limits: Limits;
@@ -56,7 +56,7 @@ interface Ending extends Cause {
   readonly wasStarting: boolean;
 }
 
-export type TenureEvent =
+export type HoldEvent =
   | { readonly kind: 'time' }
   | { readonly kind: 'pace'; readonly pace: Pace }
   | { readonly kind: 'take' }
@@ -83,7 +83,7 @@ export interface BeatAnswer {
 }
 
 /** What to do; its result is an event again. */
-export type TenureAction =
+export type HoldAction =
   | { readonly kind: 'beat'; readonly fence: string; readonly mod: string }
   /** The role is ours until then at the latest. */
   | { readonly kind: 'prove'; readonly fence: string; readonly endsMs: number }

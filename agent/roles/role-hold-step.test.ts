@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timingOf } from './lease.ts';
-import type { TenureEvent } from './role-hold-state.ts';
-import { lookAgainMs, newTenure, stepTenure } from './role-hold-step.ts';
+import type { HoldEvent } from './role-hold-state.ts';
+import { lookAgainMs, newHold, stepHold } from './role-hold-step.ts';
 
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 
 /** A tenure with a lease of 10 seconds, whose effects are the test's words. */
 function tenure() {
-  let it = newTenure({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000 });
-  const at = (nowMs: number, event: TenureEvent = { kind: 'time' }) => {
-    const [next, ...actions] = stepTenure(it, event, nowMs);
+  let it = newHold({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000 });
+  const at = (nowMs: number, event: HoldEvent = { kind: 'time' }) => {
+    const [next, ...actions] = stepHold(it, event, nowMs);
     it = next;
     return actions;
   };

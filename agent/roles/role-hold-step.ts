@@ -1,10 +1,10 @@
 import { phaseOf } from './lease.ts';
-import type { Cause, Held, Limits, TenureAction, TenureEvent, TenureState } from './role-hold-state.ts';
+import type { Cause, Held, HoldAction, HoldEvent, HoldState, Limits } from './role-hold-state.ts';
 import { abide, announce, newTerms, type Pace } from './terms.ts';
 
-type Step = readonly [TenureState, ...TenureAction[]];
-type Holding = TenureState & { readonly held: Held };
-type Of<Kind extends TenureEvent['kind']> = Extract<TenureEvent, { kind: Kind }>;
+type Step = readonly [HoldState, ...HoldAction[]];
+type Holding = HoldState & { readonly held: Held };
+type Of<Kind extends HoldEvent['kind']> = Extract<HoldEvent, { kind: Kind }>;
 
 const URGENCY: readonly Cause['why'][] = ['order', 'late', 'lost'];
 const LATE: Cause = { why: 'late', reason: 'the lease could not be renewed in time', end: 'lost' };
@@ -13,17 +13,17 @@ const [HEALTH_MS, HEALTH_FAILURES] = [2_000, 3];
 /** Timers do not count the sleep of a machine: look at the clock this often. */
 const WATCH_MS = 250;
 
-export function newTenure(pace: Pace, { startMs, stopMs }: Limits): TenureState {
+export function newHold(pace: Pace, { startMs, stopMs }: Limits): HoldState {
   return { state: 'idle', terms: newTerms(pace), limits: { startMs, stopMs } };
 }
 
 /** Whether the lease lasts, by the clock. Pure. */
-export function mayAct({ held, terms }: TenureState, nowMs: number): boolean {
+export function mayAct({ held, terms }: HoldState, nowMs: number): boolean {
   return held !== undefined && phaseOf(held.provenMs, nowMs, terms.timing) === 'held';
 }
 
 /** One node's tenure of one role: take note of what happened, then do what is due. `lease.ts` has the rules. Pure. */
-export function stepTenure(before: TenureState, event: TenureEvent, nowMs: number): Step {
+export function stepHold(before: HoldState, event: HoldEvent, nowMs: number): Step {
   let [it, ...actions] = isHolding(before) ? asHolder(before, event, nowMs) : asOther(before, event, nowMs);
   for (const duty of [watchLease, sendBeat, checkHealth, leave]) {
     if (!isHolding(it)) break;
@@ -34,14 +34,14 @@ export function stepTenure(before: TenureState, event: TenureEvent, nowMs: numbe
 }
 
 /** When to look at the clock again. Pure. */
-export function lookAgainMs({ held, terms }: TenureState, nowMs: number): number {
+export function lookAgainMs({ held, terms }: HoldState, nowMs: number): number {
   const stopMs = held && held.provenMs + terms.timing.stopAfterMs;
   const due = [held?.beat, held?.health?.checkMs, held?.ending?.result, stopMs];
   return Math.min(nowMs + WATCH_MS, ...due.filter((ms) => typeof ms === 'number' && ms > nowMs).map(Number));
 }
 
-function asOther(it: TenureState, event: TenureEvent, nowMs: number): Step {
-  const idle: TenureState = { ...it, state: 'idle' };
+function asOther(it: HoldState, event: HoldEvent, nowMs: number): Step {
+  const idle: HoldState = { ...it, state: 'idle' };
   switch (event.kind) {
     case 'pace':
       return [adapt(it, event.pace)];
@@ -61,10 +61,10 @@ function asOther(it: TenureState, event: TenureEvent, nowMs: number): Step {
   }
 }
 
-function begin(it: TenureState, fence: string, sentMs: number, nowMs: number): Step {
+function begin(it: HoldState, fence: string, sentMs: number, nowMs: number): Step {
   const { timing } = it.terms;
   const held: Held = { fence, mod: fence, provenMs: sentMs, beat: nowMs + timing.beatMs, isBusy: true };
-  const next: TenureState = { ...it, state: 'holding', held };
+  const next: HoldState = { ...it, state: 'holding', held };
   // The answer came too late.
   if (!mayAct(next, nowMs))
     return [
@@ -75,7 +75,7 @@ function begin(it: TenureState, fence: string, sentMs: number, nowMs: number): S
   return [next, { kind: 'prove', fence, endsMs }, { kind: 'start', fence, leaseMs: timing.leaseMs }];
 }
 
-function asHolder(it: Holding, event: TenureEvent, nowMs: number): Step {
+function asHolder(it: Holding, event: HoldEvent, nowMs: number): Step {
   const { held, terms } = it;
   switch (event.kind) {
     case 'pace':
@@ -190,7 +190,7 @@ function leave(it: Holding, nowMs: number): Step {
   return [again, { kind: 'stop', why: ending.why, deadlineMs: 0 }];
 }
 
-function isHolding(it: TenureState): it is Holding {
+function isHolding(it: HoldState): it is Holding {
   return it.held !== undefined;
 }
 
@@ -198,6 +198,6 @@ function but(it: Holding, changes: Partial<Held>): Holding {
   return { ...it, held: { ...it.held, ...changes } };
 }
 
-function adapt(it: TenureState, { timing, slack }: Pace): TenureState {
+function adapt(it: HoldState, { timing, slack }: Pace): HoldState {
   return { ...it, terms: { ...it.terms, wanted: timing, slack } };
 }

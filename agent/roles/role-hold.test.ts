@@ -5,9 +5,9 @@ import { randomFrom } from '../testing/random.ts';
 import { compareVersions, fits } from '../workloads/versions.ts';
 import { freeFromMs, phaseOf, sighted, timingOf } from './lease.ts';
 import { planRole, type Situation } from './plan.ts';
-import { createTenure } from './role-hold.ts';
+import { createRoleHold } from './role-hold.ts';
 import { createFakeEtcd } from './testing/fake-etcd.ts';
-import { type Arena, createArena, type Machine } from './testing/simulated-network.ts';
+import { type Machine, type SimulatedNetwork, simulateNetwork } from './testing/simulated-network.ts';
 import { createVirtualTime, newHost } from './testing/virtual-time.ts';
 import { apartMs, turnMs } from './turn.ts';
 
@@ -15,8 +15,8 @@ const TIMING = timingOf(10);
 const KEY = { id: 'B', attempt: 'x.1', createRevision: '5', modRevision: '5', leaseMs: 10_000 };
 
 /** Five calm candidates, one of whom holds the role. */
-async function settledArena(): Promise<{ arena: Arena; holder: Machine }> {
-  const arena = createArena({ count: 5, random: randomFrom(1).next });
+async function settledNetwork(): Promise<{ arena: SimulatedNetwork; holder: Machine }> {
+  const arena = simulateNetwork({ count: 5, random: randomFrom(1).next });
   for (const { path } of arena.machines) path.calm = true;
   await arena.time.run(20_000, () => {});
   const [holder] = arena.active();
@@ -25,7 +25,7 @@ async function settledArena(): Promise<{ arena: Arena; holder: Machine }> {
 }
 
 /** When another unit runs, in ms from now. */
-async function untilHeldByAnother(arena: Arena, before: Machine): Promise<number> {
+async function untilHeldByAnother(arena: SimulatedNetwork, before: Machine): Promise<number> {
   const startMs = arena.time.nowMs();
   let heldMs: number | undefined;
   await arena.time.run(startMs + 30_000, () => {
@@ -54,7 +54,7 @@ test('a key is silent since it was first seen unchanged, for the longer of two l
 });
 
 test('a released role is held elsewhere within a second of its stop', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   const startMs = arena.time.nowMs();
   let stoppedMs = 0;
   let heldMs = 0;
@@ -67,14 +67,14 @@ test('a released role is held elsewhere within a second of its stop', async () =
 });
 
 test('the role of a killed agent is held elsewhere within a second after its lease', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   holder.crash(60_000);
   const ms = await untilHeldByAnother(arena, holder);
   assert.ok(ms > 7_000 && ms < 11_500, `${ms} ms`);
 });
 
 test('an isolated holder has stopped before another one starts', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   holder.path.cut = true;
   const startMs = arena.time.nowMs();
   let stoppedMs = 0;
@@ -88,7 +88,7 @@ test('an isolated holder has stopped before another one starts', async () => {
 });
 
 test('a machine that slept past its lease stops its role as soon as it wakes', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   holder.sleep('machine', 25_000);
   await arena.time.run(arena.time.nowMs() + 24_999, () => {});
   assert.ok(holder.unitRuns, 'asleep, it cannot have stopped');
@@ -97,7 +97,7 @@ test('a machine that slept past its lease stops its role as soon as it wakes', a
 });
 
 test('a failing role moves to another node, and stays away for a while', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   holder.healthy = false;
   assert.ok((await untilHeldByAnother(arena, holder)) < 15_000);
   assert.ok(!holder.unitRuns);
@@ -109,7 +109,7 @@ test('a start that fails because of etcd does not count against the node', async
     const host = newHost();
     const path = { cut: false, calm: true, delay: () => 5, lost: () => false };
     let end = '';
-    const tenure = createTenure({
+    const tenure = createRoleHold({
       role: 'page',
       client: createFakeEtcd(time).client(host, path),
       time: time.on(host, 1),
@@ -141,7 +141,7 @@ test('a start that fails because of etcd does not count against the node', async
 });
 
 test('a moved role is held by the other node as soon as its holder has stopped', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   const target = arena.machines.findLast((machine) => machine !== holder);
   assert.ok(target);
   arena.move(target);
@@ -150,7 +150,7 @@ test('a moved role is held by the other node as soon as its holder has stopped',
 });
 
 test('a role moves back at once, without the pause of its former holder', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   const target = arena.machines.find((machine) => machine !== holder);
   assert.ok(target);
   arena.move(target);
@@ -162,7 +162,7 @@ test('a role moves back at once, without the pause of its former holder', async 
 });
 
 test('a node that takes a role because the target of a move failed keeps it', async () => {
-  const { arena, holder } = await settledArena();
+  const { arena, holder } = await settledNetwork();
   const target = arena.machines.find((machine) => machine !== holder);
   assert.ok(target);
   target.crash(600_000);

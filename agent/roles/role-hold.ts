@@ -1,7 +1,7 @@
 import { isOutside, settled, textOf, withDeadline } from './deadline.ts';
 import type { SeenKey } from './lease.ts';
-import type { Cause, Limits, TenureAction, TenureEvent, TenureState } from './role-hold-state.ts';
-import { lookAgainMs, mayAct, newTenure, stepTenure } from './role-hold-step.ts';
+import type { Cause, HoldAction, HoldEvent, HoldState, Limits } from './role-hold-state.ts';
+import { lookAgainMs, mayAct, newHold, stepHold } from './role-hold-step.ts';
 import { createRoleKey, type RoleKey, type RoleKeyDeps } from './role-key.ts';
 import type { Pace } from './terms.ts';
 
@@ -25,7 +25,7 @@ export interface Effects {
   proven(fence: string, endsMs: number): void;
 }
 
-interface TenureDeps extends RoleKeyDeps, Limits {
+interface HoldDeps extends RoleKeyDeps, Limits {
   readonly pace: Pace;
   readonly effects: Effects;
   readonly changed: () => void;
@@ -33,8 +33,8 @@ interface TenureDeps extends RoleKeyDeps, Limits {
   readonly ended: (reason: string, how: Cause['end']) => void;
 }
 
-export interface Tenure {
-  readonly state: TenureState['state'];
+export interface RoleHold {
+  readonly state: HoldState['state'];
   readonly fence: string | undefined;
   /** Create the key, after removing one that has been silent for a whole lease. Never throws. */
   take(silent: SeenKey | undefined): Promise<void>;
@@ -46,17 +46,17 @@ export interface Tenure {
   witness(key: SeenKey | undefined): void;
 }
 
-/** One node's tenure of one role: it runs independently of the agent's loops, and `stepTenure` decides. */
-export function createTenure(deps: TenureDeps): Tenure {
+/** One node's tenure of one role: it runs independently of the agent's loops, and `stepHold` decides. */
+export function createRoleHold(deps: HoldDeps): RoleHold {
   const { time } = deps;
-  let it = newTenure(deps.pace, deps);
+  let it = newHold(deps.pace, deps);
   let idle = Promise.withResolvers<void>();
   const key = createRoleKey(deps, () => it.terms);
   const carryOut = createExecutor(deps, key, () => it);
 
-  const happen = (event: TenureEvent): void => {
+  const happen = (event: HoldEvent): void => {
     const before = it.state;
-    const [next, ...actions] = stepTenure(it, event, time.nowMs());
+    const [next, ...actions] = stepHold(it, event, time.nowMs());
     it = next;
     for (const action of actions) void follow(action);
     if (it.state === before) return;
@@ -66,7 +66,7 @@ export function createTenure(deps: TenureDeps): Tenure {
     idle = Promise.withResolvers();
   };
 
-  const follow = async (action: TenureAction): Promise<void> => {
+  const follow = async (action: HoldAction): Promise<void> => {
     const fence = it.held?.fence;
     const event = await carryOut(action);
     // What comes after the end of a tenure says nothing about the next one.
@@ -110,10 +110,10 @@ export function createTenure(deps: TenureDeps): Tenure {
 
 /** What becomes of an action is the next event. */
 function createExecutor(
-  { time, effects, ended }: Pick<TenureDeps, 'time' | 'effects' | 'ended'>,
+  { time, effects, ended }: Pick<HoldDeps, 'time' | 'effects' | 'ended'>,
   key: RoleKey,
-  state: () => TenureState,
-): (action: TenureAction) => Promise<TenureEvent | undefined> {
+  state: () => HoldState,
+): (action: HoldAction) => Promise<HoldEvent | undefined> {
   let starting = new AbortController();
   return async (action) => {
     switch (action.kind) {

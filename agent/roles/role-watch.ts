@@ -12,7 +12,7 @@ import type { Obstacle, Role } from '../workloads/workload.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { type LeaseTiming, type SeenKey, type Sighting, sighted, timingOf } from './lease.ts';
 import { type Decision, planRole } from './plan.ts';
-import { createTenure, type Effects, type Tenure } from './role-hold.ts';
+import { createRoleHold, type Effects, type RoleHold } from './role-hold.ts';
 import type { Pace } from './terms.ts';
 import { apartMs, turnMs } from './turn.ts';
 import { readRole } from './watch.ts';
@@ -21,7 +21,7 @@ import type { World } from './world.ts';
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
 
-interface SeatDeps {
+interface RoleWatchDeps {
   readonly role: Role;
   readonly world: Pick<World, 'me' | 'leaseSeconds' | 'slack' | 'range'>;
   readonly instance: string;
@@ -34,7 +34,7 @@ interface SeatDeps {
   readonly timing?: LeaseTiming;
 }
 
-interface Seated {
+interface RoleOutcome {
   readonly state: RoleState;
   /** The answer to a request for the role here; absent while it is not known, or without a request. */
   readonly answer?: Move['answer'];
@@ -43,14 +43,14 @@ interface Seated {
 }
 
 /** One role as one node sees it: what it knows of the key, its own tenure, its faults. */
-export interface Seat {
+export interface RoleWatch {
   readonly role: Role;
-  readonly tenure: Tenure;
+  readonly tenure: RoleHold;
   see(key: SeenKey | undefined): void;
-  decide(world: World): Seated;
+  decide(world: World): RoleOutcome;
 }
 
-export function createSeat(deps: SeatDeps): Seat {
+export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   const { role, world, instance, client, time, log, effects, changed } = deps;
   const paceOf = ({ leaseSeconds, slack }: Pick<World, 'leaseSeconds' | 'slack'>): Pace => ({
     timing: deps.timing ?? timingOf(leaseSeconds),
@@ -67,7 +67,7 @@ export function createSeat(deps: SeatDeps): Seat {
   let lastTryMs = Number.NEGATIVE_INFINITY;
   let restUntilMs = Number.NEGATIVE_INFINITY;
 
-  const tenure = createTenure({
+  const tenure = createRoleHold({
     role: role.name,
     client,
     time,
@@ -152,7 +152,7 @@ export function createSeat(deps: SeatDeps): Seat {
 function stateOf(
   role: Role,
   { state, reason, endedBy }: Decision,
-  tenure: Tenure,
+  tenure: RoleHold,
   me: string,
   address: string | undefined,
 ): RoleState {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { howMany } from '../../test/depth.ts';
 import { randomFrom } from '../testing/random.ts';
 import { type LeaseTiming, timingOf } from './lease.ts';
-import { type Arena, createArena, type Machine } from './testing/simulated-network.ts';
+import { type Machine, type SimulatedNetwork, simulateNetwork } from './testing/simulated-network.ts';
 
 /**
  * Five candidates with clocks that differ, messages that are lost or six seconds late, paths that are cut, agents
@@ -30,7 +30,7 @@ async function runSchedule(
   changing = false,
 ): Promise<Result> {
   const { next: random } = randomFrom(seed * 2654435761);
-  const arena = createArena({ count: 5, random, guarded, ...(timing === undefined ? {} : { timing }) });
+  const arena = simulateNetwork({ count: 5, random, guarded, ...(timing === undefined ? {} : { timing }) });
   let overlap: string | undefined;
   let tenures = 0;
   let last: Machine | undefined;
@@ -67,7 +67,7 @@ function pick<T>(list: readonly T[], random: () => number): T {
   return list[Math.floor(random() * list.length)] as T;
 }
 
-function disturb(arena: Arena, random: () => number): void {
+function disturb(arena: SimulatedNetwork, random: () => number): void {
   const holder = arena.active()[0];
   const any = arena.machines[Math.floor(random() * arena.machines.length)] as Machine;
   const machine = holder !== undefined && random() < 0.6 ? holder : any;

@@ -1,4 +1,4 @@
-import type { Scene } from '../api/view.ts';
+import type { ClusterSnapshot } from '../api/view.ts';
 import type { Card, Member } from '../engine/resources.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 
@@ -41,7 +41,7 @@ export function sceneMember(index: number, status: Member['status'] = 'alive', s
 }
 
 /** Four registered nodes, as alpha sees them at monotonic 100,000 ms: three voters, delta has failed. */
-export function scene(): Scene {
+export function scene(): ClusterSnapshot {
   const [a, b, c, d] = IDS;
   return {
     ownCard: sceneCard(0),

@@ -6,10 +6,10 @@ import { createLog } from '../../log.ts';
 import type { Random } from '../../testing/random.ts';
 import { createKeeper, type Durable, type Keeper } from '../durable.ts';
 import { createFounding, type Founding, type FoundingView } from '../founding.ts';
-import type { Sight } from '../observation.ts';
+import type { Observation } from '../observation.ts';
 
 /** Machines that want to become a cluster, in virtual time: messages are late or lost, machines crash. */
-export interface World {
+export interface SimulatedNetwork {
   readonly machines: readonly Machine[];
   /** Let virtual ms pass. */
   run(ms: number): Promise<void>;
@@ -37,7 +37,7 @@ export interface Machine {
   crash(): void;
 }
 
-interface WorldOptions {
+interface NetworkOptions {
   readonly size: number;
   readonly random: Random;
   readonly expect?: number | undefined;
@@ -67,7 +67,7 @@ interface Run {
   grewMs: number | undefined;
 }
 
-export function createWorld(options: WorldOptions): World {
+export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
   const { size, random, joins = false, passMs = 1_500, cardMs = 0 } = options;
   let nowMs = 1_000;
   const queue: { atMs: number; order: number; act: () => void }[] = [];
@@ -98,7 +98,7 @@ export function createWorld(options: WorldOptions): World {
         const founding = createFounding({
           self: identity,
           keeper,
-          sight: () => sightOf(machine, run),
+          sight: () => observationOf(machine, run),
           call: (to, kind, body) => call(machine, run, to, kind, body),
           randomUuid: () => `${String(++uuids).padStart(8, '0')}-0000-4000-8000-000000000000`,
           log: QUIET,
@@ -123,7 +123,7 @@ export function createWorld(options: WorldOptions): World {
     };
     return machine;
   });
-  const world: World = {
+  const world: SimulatedNetwork = {
     machines,
     groups: [machines.map((_, index) => index)],
     loss: 0,
@@ -232,7 +232,7 @@ export function createWorld(options: WorldOptions): World {
     }
   }
 
-  function sightOf(machine: Machine, run: Run): Sight {
+  function observationOf(machine: Machine, run: Run): Observation {
     const byUuid = new Map<string, { genesis: Genesis; carriers: string[] }>();
     for (const [id, { genesis }] of run.cards) {
       if (genesis === undefined) continue;

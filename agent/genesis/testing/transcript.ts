@@ -1,6 +1,6 @@
 import type { Durable } from '../durable.ts';
 import type { GenesisStep } from '../genesis.ts';
-import type { Machine, World } from './simulated-network.ts';
+import type { Machine, SimulatedNetwork } from './simulated-network.ts';
 
 /** What happens on simulated machines, to be read by people and compared with a golden file. */
 export interface Transcript {
@@ -14,7 +14,7 @@ export interface Transcript {
 const LOOK_MS = 10;
 
 /** Machines are called n1, n2 and so on in the order of their ids; clusters A, B in the order of their founding. */
-export function transcribe(world: World): Transcript {
+export function transcribe(world: SimulatedNetwork): Transcript {
   const lines: string[] = [];
   const clusters: string[] = [];
   const before = new Map<Machine, { disk: Durable; waits: string | undefined }>();

@@ -4,14 +4,14 @@ import { KEYS } from '../../records/keys.ts';
 import type { Role } from '../../workloads/workload.ts';
 import type { LeaseTiming } from '../lease.ts';
 import type { Effects } from '../role-hold.ts';
-import { createSeat, type Seat } from '../role-watch.ts';
+import { createRoleWatch, type RoleWatch } from '../role-watch.ts';
 import { followRoles } from '../watch.ts';
 import type { World } from '../world.ts';
 import { createFakeEtcd, type FakeEtcd, type Path } from './fake-etcd.ts';
 import { createVirtualTime, type Host, newHost, type VirtualTime } from './virtual-time.ts';
 
 /** Candidates for one role around one etcd, in virtual time, with the real seats and tenures. */
-export interface Arena {
+export interface SimulatedNetwork {
   readonly time: VirtualTime;
   readonly etcd: FakeEtcd;
   readonly machines: readonly Machine[];
@@ -24,7 +24,7 @@ export interface Arena {
 export interface Machine {
   readonly id: string;
   readonly path: Path;
-  readonly seat: Seat | undefined;
+  readonly seat: RoleWatch | undefined;
   readonly unitRuns: boolean;
   healthy: boolean;
   /** The agent dies with its unit, and another begins after a while. */
@@ -37,7 +37,7 @@ export interface Machine {
   sleep(what: 'agent' | 'machine', ms: number): void;
 }
 
-interface ArenaOptions {
+interface NetworkOptions {
   readonly count: number;
   readonly random: () => number;
   readonly timing?: LeaseTiming;
@@ -55,7 +55,7 @@ const ROLE: Role = {
   startMs: 60_000,
 };
 
-export function createArena(options: ArenaOptions): Arena {
+export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
   const time = createVirtualTime();
   const etcd = createFakeEtcd(time);
   const ids = Array.from({ length: options.count }, (_, index) => `${'1'.repeat(40)}${'ABCDEFGHJK'[index]}`);
@@ -79,12 +79,12 @@ function createMachine(
   ids: readonly string[],
   time: VirtualTime,
   etcd: FakeEtcd,
-  { random, timing, leaseSeconds = 10, guarded = true }: ArenaOptions,
+  { random, timing, leaseSeconds = 10, guarded = true }: NetworkOptions,
 ): Machine & { readonly frozen: boolean } {
   /** The clocks of two machines differ by less than a tenth. */
   const rate = 0.96 + random() * 0.08;
   let host: Host = newHost();
-  let seat: Seat | undefined;
+  let seat: RoleWatch | undefined;
   let ring = () => {};
   let [unitRuns, frozen, endsMs, runs] = [false, false, 0, 0];
   const path: Path = {
@@ -142,7 +142,7 @@ function createMachine(
       if (!frozen && time.nowMs() * rate >= endsMs) unitRuns = false;
       time.after(100, guard);
     };
-    const mine = createSeat({
+    const mine = createRoleWatch({
       role: ROLE,
       world,
       instance: `${id}.${runs}`,
