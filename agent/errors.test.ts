@@ -12,7 +12,7 @@ test('an expected failure is undefined, and any other is thrown', async () => {
     missing,
     new TypeError('not a function'),
     new DOMException('', 'AbortError'),
-    'a text',
+    'a string',
     undefined,
   ];
   for (const error of others) assert.ok(!isExpected(error, 'etcd.'), String(error));

@@ -5,7 +5,7 @@ import type { Environment } from './paths.ts';
 export interface ServiceManager {
   /** The current interval between two notifications, in ms, or undefined when no watchdog watches. */
   readonly watchdogMs: number | undefined;
-  /** @param words such as `READY=1`, `STATUS=ready`. A failure is returned as a text, and is no reason to stop. */
+  /** @param words such as `READY=1`, `STATUS=ready`. A failure is returned as a string, and is no reason to stop. */
   notify(...words: string[]): Promise<string | undefined>;
   /**
    * Have a silent agent killed after this many milliseconds, or again after what the unit says: WATCHDOG_USEC= in

@@ -30,7 +30,7 @@ test('a stage emits an event at its start, and one with its duration at its end'
   assert.equal(end.outcome, '7 MiB');
 });
 
-test('progress is a number of bytes or a text', async () => {
+test('progress is a number of bytes or a string', async () => {
   const { events, progress } = recorder(0);
   await progress.step('packages', async (report) => {
     report('unpacking libc6');

@@ -158,7 +158,7 @@ function noFile(file: string, standing: places.Standing, intent: Intent): Operat
 
 const MARK = /\n# clusteros-build wrote what is above; sha256:([0-9a-f]{64})\n$/;
 
-/** A text whose comments begin with `#`, so that {@link isMarked} recognizes it while it is unchanged. */
+/** Content whose comments begin with `#`, so that {@link isMarked} recognizes it while it is unchanged. */
 export function marked(text: string): string {
   return `${text}\n# clusteros-build wrote what is above; sha256:${sha256(text)}\n`;
 }

@@ -95,7 +95,7 @@ test('a failed step keeps what it was at, and other steps continue', async () =>
   assert.match(lines().slice(-3).join('\n'), /✔ good .*\n✖ bad: 25 % of 4 B\n$/u);
 });
 
-test('a stop ends the list at once, so that the terminal shows what is written during the cleanup', async () => {
+test('a stop ends the list at once, so that the terminal shows the output of the cleanup', async () => {
   const { place, lines } = recorder(40);
   const controller = new AbortController();
   const work = (progress: Progress) =>

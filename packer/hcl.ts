@@ -65,7 +65,7 @@ export function hclString(text: string): string {
 }
 
 /**
- * A text for a setting that Packer takes for a Go template after HCL is done with it, such as `iso_url`.
+ * A string for a setting that Packer takes for a Go template after HCL is done with it, such as `iso_url`.
  *
  * Source: text/template, "Actions": a raw string constant stands for itself.
  */

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { run } from '../build/host.ts';
 import { machinesIn } from './inventory.ts';
 
-test('machines of the inventory are reached as rollout reaches them, with the host keys that it stored', async (t) => {
+test('machines of the inventory are reached as in a rollout, with its stored host keys', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'inventory-test.'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const at = (name: string) => path.join(folder, name);

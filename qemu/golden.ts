@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { files, thisMachine } from '../build/host.ts';
 
 /**
- * Compare a text with its golden file. `npm run golden` rewrites the file instead; the difference is then
+ * Compare a string with its golden file. `npm run golden` rewrites the file instead; the difference is then
  * reviewed like code.
  */
 export async function matchesGolden(golden: URL, text: string): Promise<void> {

@@ -10,7 +10,7 @@ export interface WaitOptions {
   readonly deadlineMs: number;
   /** Time between two looks. */
   readonly everyMs?: number;
-  /** Looked at before each probe: a text says why waiting on is in vain. */
+  /** Looked at before each probe: a string says why waiting on is in vain. */
   readonly failFast?: (() => string | undefined) | undefined;
   readonly signal?: AbortSignal | undefined;
   /** More for the error than what the last look saw, such as the end of the console. */
@@ -20,7 +20,7 @@ export interface WaitOptions {
 /**
  * Look again and again until the condition holds.
  *
- * @param describe what is waited for, as it goes into "timed out after N s waiting for ..."
+ * @param describe the awaited state, as it goes into "timed out after N s waiting for ..."
  * @param probe one look; `last` is true on the one look that follows the end of the time. What it throws ends
  *   the wait.
  * @throws OperatorError `wait.timeout` with what was last seen, `wait.hopeless` when failFast gave a reason,

@@ -1,5 +1,5 @@
 /**
- * Where a text is nested more deeply than allowed, or -1. The parser descends once for each level, by brackets, by
+ * Where a document is nested more deeply than allowed, or -1. The parser descends once for each level, by brackets, by
  * dashes on a line, or by indentation; a hostile file must not overflow its stack.
  */
 export function tooDeepAt(text: string, deepest: number): number {

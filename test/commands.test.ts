@@ -79,7 +79,7 @@ function wordsOf(line: string): string[] {
 
 const CALL = /(?<![\w./-])(?:npx |sudo )*(clusteros-build|node-agent)(?![\w.\-/:])[ \t]+([^\n`'"]*)/g;
 
-/** Every call in a text, each with whether it is code. */
+/** Every call in a document, each with whether it is code. */
 function callsIn(text: string): { program: string; line: string; strict: boolean }[] {
   const blocks = [...text.matchAll(/^```(?:sh|bash|console)?\n([\s\S]*?)^```/gm)].map(
     ([, code = '']) => code,

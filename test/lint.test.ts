@@ -215,6 +215,32 @@ test(`only listed functions are longer than ${LONGEST_FUNCTION} lines`, () => {
   assert.deepEqual(long, MAY_BE_LONG);
 });
 
+/** See "Words" in CONTRIBUTING.md. Phrases that also have a good use, such as "a text", are left to the reviewer. */
+const PHRASES = [
+  'anew',
+  'by itself',
+  'for good',
+  'in peace',
+  'is asked',
+  'is not answered',
+  'is told',
+  'is waited for',
+  'knocked at',
+  'of ours',
+  'the way out',
+  'who goes',
+  'who is there',
+];
+
+test('code, templates and documents avoid the listed phrases', () => {
+  const phrase = new RegExp(`\\b(${PHRASES.join('|')})\\b`, 'gi');
+  const documents = globSync(['*.md', 'docs/**/*.md', `${FOLDERS}/**/*.{md,hbs,sh}`], { cwd: ROOT });
+  const offenders = [...sources, ...documents]
+    .filter((file) => file !== 'test/lint.test.ts')
+    .flatMap((file) => (textOf(file).match(phrase) ?? []).map((found) => `${file}: ${found}`));
+  assert.deepEqual(offenders, []);
+});
+
 for (const [sentence, ...command] of [
   ['the types are sound', 'node_modules/typescript/bin/tsc', '--noEmit'],
   [

@@ -32,7 +32,7 @@ const workflow = z.strictObject({
 });
 
 // test/commands.test.ts looks at its calls of clusteros-build.
-test('the example workflow for GitHub is valid, and names scripts, packages and folders that exist', () => {
+test('the example GitHub workflow is valid, and names scripts, packages and folders that exist', () => {
   const file = path.join(import.meta.dirname, '../examples/github-workflow.yml');
   const { steps } = workflow.parse(parse(readFileSync(file, 'utf8'))).jobs.image;
   const lines = steps.flatMap((step) => ('run' in step ? [step.run] : []));

@@ -9,7 +9,7 @@ export interface Sessions {
   readonly end: (id: number) => Promise<void>;
 }
 
-/** For programs to end by themselves; then they are killed. */
+/** For programs to exit; then they are killed. */
 const POLITE_MS = 5_000;
 const LOOK_MS = 250;
 

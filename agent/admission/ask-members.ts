@@ -65,7 +65,7 @@ export function keepAsked(
   return new Map([...asked].filter(([key]) => wanted.has(key)));
 }
 
-/** Who was asked and why it did not help, a line each. Pure. */
+/** The addresses tried and why each failed, a line each. Pure. */
 export function describeAsked(asked: ReadonlyMap<string, Asked>): string | undefined {
   const lines = [...asked].map(([key, { reason }]) => `${key.replace(' ', ' port ')}: ${reason}`);
   return lines.length === 0 ? undefined : lines.slice(0, 8).join('\n');

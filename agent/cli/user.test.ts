@@ -17,7 +17,7 @@ const ACCOUNTS = {
   groups: [],
 };
 
-/** An agent that only records what it is asked for, and the command line before it. */
+/** An agent that only records its requests, and the command line before it. */
 async function station(t: TestContext) {
   const { environment, paths, put } = makeSandbox(t);
   const wishes: AccountWish[] = [];

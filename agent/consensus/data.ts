@@ -35,7 +35,7 @@ export async function setAside(state: string, copied?: Pick<Log, 'warning'>): Pr
   return to;
 }
 
-/** A name that is not taken, in the order of time; without a clock the number says it. */
+/** An unused name, in the order of time; without a clock the number says it. */
 export async function freeName(state: string): Promise<string> {
   const stamp = clock.wallClock().toISOString().slice(0, 19).replaceAll(/[-:]/g, '');
   const taken = await asides(state);

@@ -67,7 +67,7 @@ test('a node that failed within the last minutes is marked, a new one is not', (
   assert.equal(flapped(memory, 400_000), false);
 });
 
-test('the leader waits before its first change, and measures since when there are too many voters', () => {
+test('the leader waits before its first change, and times how long there are too many voters', () => {
   const first = factsOf(NEW, inputs(1_000), both, none);
   assert.equal(first.facts.lastChangeMs, 1_000);
   // Two voters, where one is enough for two nodes.

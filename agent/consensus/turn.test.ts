@@ -26,7 +26,7 @@ test('no two voters restart etcd at once, at any pace, and each has its turn', (
   assert.ok(isTurn('alone', [{ name: 'alone' }], new Date(DAY_MS), 'normal'));
 });
 
-test('while another voter has failed, one of three does not restart its etcd, and one of five does', () => {
+test('with another voter down, one of three does not restart its etcd, and one of five does', () => {
   const voters = (names: string) => [...names].map((name) => ({ name, learner: false }));
   assert.equal(sparesVoter('a', voters('abc'), new Set()), true);
   assert.equal(sparesVoter('a', voters('abc'), new Set('c')), false);

@@ -33,7 +33,7 @@ export interface CallInputs {
 
 const CONCURRENCY = 4;
 
-/** Who is not (yet) alive in gossip proves its presence this often, so that a genesis counts who is there. */
+/** A node that is not (yet) alive in gossip proves its presence this often, so that a genesis counts it. */
 const PRESENCE_MS = 20_000;
 const LONGEST_MS = 30_000;
 const FIRST_MS = 1_000;

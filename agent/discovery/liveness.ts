@@ -6,7 +6,7 @@ import { judge, type Standing } from './clones.ts';
 /** The run of each node that we have last talked to: a third node sees two machines with one identity first. */
 export interface Liveness {
   /**
-   * Whether this run counts as the node. When another run of it has answered elsewhere, that one is asked whether it
+   * Whether this run counts as the node. When another run of it has answered elsewhere, we ask that one whether it
    * still lives; if so, the one that must give up the identity is refused.
    */
   check(peer: Peer): Promise<Refused | undefined>;

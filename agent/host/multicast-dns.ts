@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import mdns from 'multicast-dns';
 import { monotonicMs } from './clock.ts';
 
-/** What is asked for and answered, in the form of DNS-SD (RFC 6763): one instance with one TXT record. */
+/** The subject of queries and answers, in the form of DNS-SD (RFC 6763): one instance with one TXT record. */
 interface ServiceRecord {
   /** `_clusteros._udp.local` */
   readonly service: string;

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { storageError } from './storage-error.ts';
 import { temporaryBeside } from './temporary.ts';
 
-/** One of thousands in a folder: a text, or a link to another of them. */
+/** One of thousands in a folder: a text file, or a link to another of them. */
 export type SmallFile = TextFile | { readonly target: string };
 
 interface TextFile {

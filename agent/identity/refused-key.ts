@@ -23,7 +23,7 @@ const PROOF_BYTES = 32;
 const COST = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 2 ** 20 };
 
 /**
- * Stretch a text that is no cluster key (scrypt, RFC 7914).
+ * Stretch a string that is not a cluster key (scrypt, RFC 7914).
  *
  * The fingerprint is heard by the whole LAN, and the text may be a password that is good elsewhere: the cost is for
  * whoever guesses. The result is no cluster key and never becomes one: it is used where members use what HKDF makes of

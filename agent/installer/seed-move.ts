@@ -22,7 +22,7 @@ export const SEED_PLACE = 'seed';
 export interface Moved {
   /** Names of what the installed system has now. */
   readonly taken: readonly string[];
-  /** `node.yaml: ...` for what was not taken, or only in part. */
+  /** `node.yaml: ...` for what was ignored, wholly or in part. */
   readonly refused: readonly string[];
 }
 

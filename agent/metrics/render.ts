@@ -65,7 +65,7 @@ function metricsOf({ state, version, view, peers, events, refusals, process }: M
   ];
 }
 
-/** Who is there, and what this node is among them. */
+/** The members, and the place of this node among them. */
 function clusterMetrics(view: ClusterView | undefined): Metric[] {
   const { consensus, members = [] } = view ?? {};
   const self = members.find((member) => member.self);

@@ -202,7 +202,7 @@ test('a reset or an agent without the workload stops its units by the stored rec
   assert.deepEqual((await loadStarted(paths)).workloads(), []);
 });
 
-test('a workload is waited for until it serves, and leaves nothing where other nodes run it', async (t) => {
+test('a workload waits until it serves, and leaves nothing where other nodes run it', async (t) => {
   const { units, said, agent, passOf } = node(t);
   const starting = { reason: 'it is starting', endedBy: 'a minute' };
   const serves = { now: starting as true | Obstacle };

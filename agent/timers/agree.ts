@@ -67,7 +67,7 @@ const CALM_SECONDS = 600;
 const LONGEST_CALM_SECONDS = 4 * 3_600;
 /** Of the calm, when no etcd has to be restarted for the faster step. */
 const LEASE_ONLY = 0.1;
-/** New members are waited for no longer: perhaps it is the old pace that keeps them from coming. */
+/** The longest wait for new members: perhaps it is the old pace that keeps them from coming. */
 const GROWING_MS = 120_000;
 /** A node that does not take its turn must not hold up the others. */
 export const TURN_MS = 180_000;

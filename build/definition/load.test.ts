@@ -9,7 +9,7 @@ import { LARGEST_DOCUMENT } from '../../settings/yaml.ts';
 import { OperatorError } from '../errors.ts';
 import { checkDefinition, loadDefinition } from './load.ts';
 
-/** Every mistake of a text, as printed, without the file's name. */
+/** Every mistake of a definition, as printed, without the file's name. */
 function mistakesOf(text: string | Uint8Array): string[] {
   const result = checkDefinition(typeof text === 'string' ? Buffer.from(text) : text);
   assert.ok('mistakes' in result, 'expected mistakes');

@@ -38,7 +38,7 @@ export interface Plan {
   readonly ports: readonly Port[];
 }
 
-/** A file that no package has and that is too large for a text, such as a program. */
+/** A file that no package has and that is too large for a string, such as a program. */
 export interface LargeFile {
   /** Absolute path in the image. */
   readonly path: string;

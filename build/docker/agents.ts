@@ -91,7 +91,7 @@ function parsed(text: string): unknown {
  * With fewer voters than fit it would be no better than one machine, and the node that is next waits again, for its
  * etcd.
  *
- * @param agents by node name; a text says why there is no status
+ * @param agents by node name; a string says why there is no status
  */
 export function lacking(agents: ReadonlyMap<string, AgentStatus | string>): string | undefined {
   const clusters = new Set<string>();

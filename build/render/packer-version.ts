@@ -59,7 +59,7 @@ export async function choosePacker(
   return { version: notTooOld(version), from: 'packer version' };
 }
 
-/** The first version in a text such as `Packer v1.6.6`; a missing third number counts as the last of its kind. */
+/** The first version in a string such as `Packer v1.6.6`; a missing third number counts as the last of its kind. */
 export function parseVersion(text: string): PackerVersion | undefined {
   const [, major, minor, patch] = /\bv?(\d{1,4})\.(\d{1,4})(?:\.(\d{1,4}))?/.exec(text) ?? [];
   if (major === undefined || minor === undefined) return undefined;

@@ -11,7 +11,7 @@ interface EventuallyOptions {
  * Look until it holds. The check throws to say what it sees instead (an assertion does), or returns `false` or
  * undefined; anything else is the result.
  *
- * @param sentence what is waited for: "the five are one cluster"
+ * @param sentence the awaited state: "the five are one cluster"
  * @throws Error `waited 12.0 s for ...; last seen: ...`, its cause what the check threw last
  */
 export async function eventually<T>(

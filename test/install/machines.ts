@@ -71,7 +71,7 @@ export function installedMachine(
   return installMachine({ ...more, disks: [{ ...disk, bootIndex: 0 }] });
 }
 
-/** Start, and wait until the installer says on the serial console what was waited for. */
+/** Start, and wait until the installer says on the serial console what the test expects. */
 export async function waitForInstaller(
   machine: Machine,
   pattern: RegExp,

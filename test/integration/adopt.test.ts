@@ -40,7 +40,7 @@ nft list ruleset 2>/dev/null || :
 cut -d : -f 1 /etc/passwd | grep -v -x prometheus
 `;
 
-test('machines with a plain Debian become a cluster, and are what they were when they are removed', {
+test('machines with a plain Debian become a cluster, and removal restores them', {
   skip: depth('two plain Debian machines adopted, interrupted and removed', 8),
 }, async (t) => {
   if (process.getuid?.() !== 0) return t.skip('containers with systemd need root');

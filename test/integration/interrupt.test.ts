@@ -119,7 +119,7 @@ describe('a build that is stopped', () => {
     assert.deepEqual(assertOutputWhole(path.join(folder, 'out')), []);
   });
 
-  test('by kill -9 during the installation leaves no mount or process; the next run gives the same image', async () => {
+  test('by kill -9 while installing leaves no mount or process; the next run gives the same image', async () => {
     const killed = image('out');
     await killed.until('dpkg', dpkgRuns);
     killed.signalOne('SIGKILL');

@@ -94,7 +94,7 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
     await ended(one, marker);
   });
 
-  await t.test('root is asked for without a password, and refused with the reason', async () => {
+  await t.test('rollout asks for root without a password, and reports why it is refused', async () => {
     machines(machine('one', one.port, ', user: ops'), machine('two', two.port));
     const { code, of } = await told('run', '--root', '--', 'id', '-u');
     assert.equal(code, 2);

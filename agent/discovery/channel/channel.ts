@@ -15,7 +15,7 @@ export interface PeerChannel {
   call(target: Target, kind: string, body: unknown, options?: CallOptions): Promise<Called>;
   /**
    * The same on a connection that stays, for many messages of up to `streamBytes` each, which the handler takes over.
-   * Who is evicted or has an old cluster key by then is not answered any more.
+   * A peer that is evicted or has an old cluster key by then gets no more answers.
    */
   open(
     target: Target,

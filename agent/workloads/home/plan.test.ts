@@ -24,7 +24,7 @@ test('one node serves the home directories, and the others mount them from its a
   }
 });
 
-test('a server that is unknown, or one of several, is waited for', () => {
+test('a node waits while the server is unknown, or one of several', () => {
   assert.match(String(Object.values(plan('n9'))), /no node is n9/);
   assert.match(String(Object.values(plan('n3'))), /n3 has no address/);
   const more = NODES.map((node) => ({ ...node, labels: { disk: 'hdd' } }));

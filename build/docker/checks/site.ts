@@ -11,7 +11,7 @@ export interface Site {
   readonly cluster: string;
   /** Those of `cluster up`, also when they are stopped. */
   readonly nodes: readonly RunningNode[];
-  /** How each was when the checks began; a text says why there is no status. */
+  /** How each was when the checks began; a string says why there is no status. */
   readonly seen: ReadonlyMap<string, AgentStatus | string>;
   readonly signal: AbortSignal;
 }

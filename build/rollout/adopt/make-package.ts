@@ -15,7 +15,7 @@ export interface HostPackage {
   readonly software: HostSoftware;
   /** Different for every other content. */
   readonly version: string;
-  /** The file in the cache, made when it is asked for the first time. */
+  /** The file in the cache, made on first use. */
   readonly file: () => Promise<{ readonly path: string; readonly sha256: string; readonly bytes: number }>;
 }
 
