@@ -9,7 +9,7 @@ import type { LayerFile } from './layer.ts';
 export const AGENT_STATE = '/var/lib/clusteros';
 
 /** Folders of the state partition, each mounted over its place on the root. Their last names differ. */
-const KEPT_FOLDERS: readonly string[] = [
+export const KEPT_FOLDERS: readonly string[] = [
   AGENT_STATE,
   // The accounts of the cluster.
   '/etc/userdb',

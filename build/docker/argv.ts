@@ -1,5 +1,4 @@
 /** The quick cluster as command lines of docker(1). Pure. */
-import { AGENT_STATE } from '../../image-layers/state.ts';
 import {
   DEVICES,
   LABELS,
@@ -9,7 +8,13 @@ import {
   rightsOf,
   SEED_PLACE,
   TMPFS,
+  volumesOf,
 } from './spec.ts';
+
+/** What creates and starts a node, in order. */
+export function nodeCommands(cluster: QuickCluster, node: NodeSpec): string[][] {
+  return [...volumesOf(node).map(({ name }) => volumeArgv(cluster, name)), runArgv(cluster, node)];
+}
 
 /** The container of a node. Never --privileged: a host may lack a capability, and it is too much. */
 export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
@@ -19,8 +24,8 @@ export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
     ...['--network', networkOf(cluster), '--ip', node.address],
     ...flagsOfRights(cluster),
     ...TMPFS.flatMap((place) => ['--tmpfs', place]),
-    ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`, '--volume', `${node.volume}:${AGENT_STATE}`],
-    ...rightsOf(cluster).volumes.flatMap((place) => ['--volume', place]),
+    ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`],
+    ...volumesOf(node).flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
     ...Object.entries(node.environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]),
     cluster.image,
   ];
@@ -47,8 +52,8 @@ export function networkArgv(cluster: QuickCluster): string[] {
   return ['network', 'create', '--subnet', cluster.subnet, '--label', label, networkOf(cluster)];
 }
 
-export function volumeArgv(cluster: QuickCluster, node: NodeSpec): string[] {
-  return ['volume', 'create', '--label', `${LABELS.cluster}=${cluster.name}`, node.volume];
+export function volumeArgv(cluster: QuickCluster, volume: string): string[] {
+  return ['volume', 'create', '--label', `${LABELS.cluster}=${cluster.name}`, volume];
 }
 
 function labels(cluster: QuickCluster, node: NodeSpec): string[] {

@@ -2,7 +2,7 @@
 import { OperatorError } from '../errors.ts';
 import { clock } from '../host.ts';
 import { type AgentStatus, agentStatus, areApart, lacking, lackingPods } from './agents.ts';
-import { networkArgv, runArgv, volumeArgv } from './argv.ts';
+import { networkArgv, nodeCommands } from './argv.ts';
 import type { Engine } from './engine.ts';
 import { containerName, LABELS, networkOf, nodesOf, type QuickCluster } from './spec.ts';
 
@@ -99,8 +99,7 @@ export async function bringUp(
       // A container that was created but could not be started is there all the same.
       const before = await engine.try(['container', 'inspect', node.container]);
       if (before.exitCode !== 0) undo.unshift(['rm', '--force', '--volumes', node.container]);
-      await engine.run(volumeArgv(cluster, node));
-      await engine.run(runArgv(cluster, node));
+      for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
       say(`${node.name}: started, ${node.address}`);
     }
   } catch (error) {

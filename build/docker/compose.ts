@@ -1,7 +1,6 @@
 /** The quick cluster as a file for docker compose. Pure. Source: the Compose specification. */
 
 import { stringify } from 'yaml';
-import { AGENT_STATE } from '../../image-layers/state.ts';
 import {
   DEVICES,
   LABELS,
@@ -11,6 +10,7 @@ import {
   rightsOf,
   SEED_PLACE,
   TMPFS,
+  volumesOf,
 } from './spec.ts';
 
 /** Version 1 knows neither `name` nor `cgroup`, and without the latter a node does not start on every machine. */
@@ -47,7 +47,10 @@ export function composeText(cluster: QuickCluster): string {
           environment: Object.fromEntries(
             Object.entries(environment).map(([key, value]) => [key, value.replaceAll('$', '$$$$')]),
           ),
-          volumes: [`${cluster.seed}:${SEED_PLACE}:ro`, `${volume}:${AGENT_STATE}`, ...rights.volumes],
+          volumes: [
+            `${cluster.seed}:${SEED_PLACE}:ro`,
+            ...volumesOf({ volume }).map((it) => `${it.name}:${it.place}`),
+          ],
           networks: { mesh: { ipv4_address: address } },
         },
       ]),
@@ -60,7 +63,9 @@ export function composeText(cluster: QuickCluster): string {
       },
     },
     volumes: Object.fromEntries(
-      nodes.map(({ volume }) => [volume, { name: volume, labels: { [LABELS.cluster]: cluster.name } }]),
+      nodes
+        .flatMap(volumesOf)
+        .map(({ name }) => [name, { name, labels: { [LABELS.cluster]: cluster.name } }]),
     ),
   };
   return `${HEAD}${stringify(document, { aliasDuplicateObjects: false })}`;

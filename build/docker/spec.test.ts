@@ -55,7 +55,16 @@ test('a container has minimal privileges, and only the seed from the host', () =
   assert.match(line, /--cap-drop ALL /);
   assert.match(line, /--cgroupns private /);
   const volumes = argv.filter((_, index) => argv[index - 1] === '--volume');
-  assert.deepEqual(volumes, ['/state/seed:/run/clusteros/seed:ro', 'lab-node1:/var/lib/clusteros']);
+  assert.deepEqual(volumes, [
+    '/state/seed:/run/clusteros/seed:ro',
+    'lab-node1:/var/lib/clusteros',
+    'lab-node1.userdb:/etc/userdb',
+    'lab-node1.home:/home',
+    'lab-node1.cloud:/var/lib/cloud',
+    'lab-node1.rancher:/var/lib/rancher',
+    'lab-node1.journal:/var/log/journal',
+    'lab-node1.slurmd:/var/spool/slurmd',
+  ]);
   assert.equal(argv.at(-1), 'clusteros:1.2.3');
 });
 

@@ -1,4 +1,6 @@
 /** What the quick cluster under Docker is made of: one container a node. Pure, and the only source of both forms of it. */
+import * as path from 'node:path';
+import { AGENT_STATE, KEPT_FOLDERS } from '../../image-layers/state.ts';
 import { formatIPv4, parseNetwork, sizeOf } from '../../settings/ipv4.ts';
 import { OperatorError } from '../errors.ts';
 
@@ -71,9 +73,6 @@ export const TMPFS = ['/run', '/run/lock'] as const;
 /** AppArmor's profile for containers forbids mounts. seccomp stays as the engine has it. */
 const SECURITY = ['apparmor=unconfined'] as const;
 
-/** On a disk, not on the container's layers: overlayfs does not go on top of overlayfs. Docker removes it with the container. */
-const POD_VOLUMES = ['/var/lib/rancher'] as const;
-
 export const SEED_PLACE = '/run/clusteros/seed';
 export const LABELS = {
   cluster: 'org.clusteros.cluster',
@@ -81,13 +80,20 @@ export const LABELS = {
   address: 'org.clusteros.address',
 } as const;
 
-/** What the containers of a cluster may do, and what they keep. */
+/** What the containers of a cluster may do. */
 export function rightsOf({ runsPods }: Pick<QuickCluster, 'runsPods'>) {
   return {
     capabilities: [...CAPABILITIES, ...(runsPods ? POD_CAPABILITIES : [])],
     security: [...SECURITY, ...(runsPods ? POD_SECURITY : [])],
-    volumes: runsPods ? POD_VOLUMES : [],
   };
+}
+
+/** What outlives the container of a node: the folders that a machine has on its state partition. */
+export function volumesOf({ volume }: Pick<NodeSpec, 'volume'>): { name: string; place: string }[] {
+  return KEPT_FOLDERS.map((place) => ({
+    name: place === AGENT_STATE ? volume : `${volume}.${path.basename(place)}`,
+    place,
+  }));
 }
 
 export function networkOf({ name }: Pick<QuickCluster, 'name'>): string {

@@ -61,7 +61,7 @@ describe('the root of a fresh image in place of its own', { skip: ROOTS }, () =>
       };
       const first = await start(true);
       await waitUntilBooted(first);
-      const before = { id: (await readyStatus(first)).id, who: await who(first) };
+      const before = await factsOf(first);
       await first.powerdown(10 * 60_000);
       await first.dispose();
 
@@ -72,12 +72,14 @@ describe('the root of a fresh image in place of its own', { skip: ROOTS }, () =>
       const second = await start(false);
       await second.waitForConsole(/restarting as the node that it was/, { deadlineMs: 20 * 60_000 });
       await waitUntilBooted(second);
-      assert.deepEqual({ id: (await readyStatus(second)).id, who: await who(second) }, before);
+      assert.deepEqual(await factsOf(second), before);
       t.diagnostic(before.who);
     });
   }
 });
 
-async function who({ guest }: Machine): Promise<string> {
-  return guest.must(['sh', '-c', WHO]);
+async function factsOf(machine: Machine) {
+  const { id, cluster, consensus } = await readyStatus(machine);
+  assert.equal(consensus?.place, 'voter');
+  return { id, cluster: cluster.uuid, who: await machine.guest.must(['sh', '-c', WHO]) };
 }

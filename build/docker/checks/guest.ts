@@ -1,5 +1,6 @@
 /** A container beside the nodes of a quick cluster, for as long as a check needs it. */
-import { runArgv, volumeArgv } from '../argv.ts';
+
+import { nodeCommands, volumeArgv } from '../argv.ts';
 import type { RunningNode } from '../cluster.ts';
 import {
   addressOf,
@@ -10,6 +11,7 @@ import {
   networkOf,
   type QuickCluster,
   SEED_PLACE,
+  volumesOf,
 } from '../spec.ts';
 import type { Site } from './site.ts';
 
@@ -43,7 +45,7 @@ export async function withGuest<T>(
       (await engine.try(list, NOT_STOPPED)).stdout.split('\n').filter(Boolean);
     const containers = await found('ps', '--all', ...ours, `label=${LABELS.node}=${node.name}`);
     for (const id of containers) await engine.try(['rm', '--force', id], NOT_STOPPED);
-    for (const name of [node.volume, emptySeed(site)]) {
+    for (const name of [...volumesOf(node).map((it) => it.name), emptySeed(site)]) {
       const volumes = await found('volume', 'ls', ...ours, `name=^${name}$`);
       for (const volume of volumes) await engine.try(['volume', 'rm', volume], NOT_STOPPED);
     }
@@ -52,9 +54,8 @@ export async function withGuest<T>(
   // A run that was killed may have left one.
   await remove();
   try {
-    if (!options.hasSeed) await engine.run(volumeArgv(cluster, { ...node, volume: cluster.seed }));
-    await engine.run(volumeArgv(cluster, node));
-    await engine.run(runArgv(cluster, node));
+    if (!options.hasSeed) await engine.run(volumeArgv(cluster, cluster.seed));
+    for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
     return await work(guest);
   } finally {
     await before(guest).finally(remove);

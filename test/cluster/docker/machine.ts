@@ -1,6 +1,6 @@
-import { runArgv, volumeArgv } from '../../../build/docker/argv.ts';
+import { nodeCommands } from '../../../build/docker/argv.ts';
 import type { Engine } from '../../../build/docker/engine.ts';
-import { type NodeSpec, networkOf, type QuickCluster } from '../../../build/docker/spec.ts';
+import { type NodeSpec, networkOf, type QuickCluster, volumesOf } from '../../../build/docker/spec.ts';
 import { clock, files, pasteable } from '../../../build/host.ts';
 import { AGENT_STATE } from '../../../image-layers/state.ts';
 import type { Machine, Seed } from '../machines.ts';
@@ -166,7 +166,7 @@ export function dockerMachine({
     },
     async remove() {
       await engine.run(['rm', '--force', '--volumes', container]);
-      await engine.run(['volume', 'rm', node.volume]);
+      await engine.run(['volume', 'rm', ...volumesOf(node).map((it) => it.name)]);
       if (ownSeed) await files.remove(cluster.seed);
     },
   };
@@ -175,8 +175,7 @@ export function dockerMachine({
 
 /** Make the container, and let it run. */
 export async function startContainer(engine: Engine, cluster: QuickCluster, node: NodeSpec): Promise<void> {
-  await engine.run(volumeArgv(cluster, node));
-  await engine.run(runArgv(cluster, node));
+  for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
 }
 
 /** Some units of a whole system may fail: what runs is for the scenario to judge. */
