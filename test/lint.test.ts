@@ -198,7 +198,6 @@ const LONGEST_FUNCTION = 100;
 const FUNCTION = /^(?:export )?(?:async )?function\*? (\w+).*?^\}$/gms;
 const MAY_BE_LONG = [
   'agent/cluster/cluster.ts: startCluster',
-  'agent/workloads/k3s/server.ts: createK3sServer',
   'agent/workloads/slurm/controller.ts: createSlurmController',
   'test/cluster/docker/machine.ts: dockerMachine',
   'test/cluster/namespaces/machine.ts: createMachine',

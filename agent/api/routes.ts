@@ -158,6 +158,9 @@ export const ROUTES: readonly Route[] = [
     mutate(undefined, async (does) => ({ snapshots: await does.kubernetesSnapshots() })),
   ),
   post('/v1/k3s/snapshots', nobody, (does) => does.saveKubernetes()),
+  post('/v1/k3s/kubeconfig', z.strictObject({ user: z.string().max(80) }), async (does, { user }) => ({
+    kubeconfig: await does.userKubeconfig(user),
+  })),
   post('/v1/k3s/restore', kubeWish, (does, wish) => does.restoreKubernetes(wish)),
   post('/v1/rotate-key', nobody, (does) => does.rotateKey()),
   post('/v1/reset', nobody, (does) => does.reset()),

@@ -4,11 +4,15 @@ import { type CommandRow, YES } from './command-row.ts';
 export const K3S_COMMANDS: readonly CommandRow[] = [
   {
     name: 'k3s kubeconfig',
-    summary: 'print a kubeconfig for another machine; it gives full rights in Kubernetes',
-    options: [['--server <address>', 'where that machine reaches the API', '127.0.0.1:6443']],
+    summary: 'print a kubeconfig for another machine; without --user it gives full rights in Kubernetes',
+    options: [
+      ['--server <address>', 'where that machine reaches the API', '127.0.0.1:6443'],
+      ['--user <name>', 'for an account of the cluster: rights in its own namespace only'],
+    ],
     examples: [
       'sudo node-agent k3s kubeconfig > cluster.kubeconfig',
       'sudo node-agent k3s kubeconfig --server 10.42.255.3',
+      'sudo node-agent k3s kubeconfig --user ada --server clusteros.local > ada.kubeconfig',
     ],
     load: async () => (await import('./k3s-kubeconfig.ts')).k3sKubeconfig,
   },

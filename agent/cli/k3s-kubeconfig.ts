@@ -1,15 +1,17 @@
 import { AgentError } from '../errors.ts';
-import { portableAccess } from '../workloads/k3s/access.ts';
+import { forHost, portableAccess } from '../workloads/k3s/access.ts';
+import { USER_DAYS } from '../workloads/k3s/grants.ts';
 import { placesIn } from '../workloads/k3s/membership.ts';
-import { type Context, type Options, printResult } from './context.ts';
+import { type Context, type Options, orderAgent, printResult } from './context.ts';
 
 interface KubeconfigOptions extends Options {
   readonly server: string;
+  readonly user?: string;
 }
 
 const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?$/;
 
-/** Works without the agent. @throws AgentError `usage`, `k3s.no-access`, `file.unreadable` */
+/** Only `--user` needs the agent. @throws AgentError `usage`, `k3s.no-access`, `file.unreadable` */
 export async function k3sKubeconfig(context: Context, options: KubeconfigOptions): Promise<void> {
   const [host, port] = HOST.exec(options.server) ?? [];
   if (host === undefined) {
@@ -20,12 +22,23 @@ export async function k3sKubeconfig(context: Context, options: KubeconfigOptions
       fix: 'node-agent k3s kubeconfig --server 127.0.0.1:6443',
     });
   }
-  const { text, isShort } = await portableAccess(
-    placesIn(context.paths),
-    port === undefined ? `${host}:6443` : host,
-  );
+  const address = port === undefined ? `${host}:6443` : host;
+  const { user } = options;
+  const kubeconfig =
+    user === undefined ? await ofAdmin(context, address) : await ofUser(context, address, user);
+  printResult(context, options, { kubeconfig }, (it) => it.kubeconfig);
+}
+
+async function ofAdmin(context: Context, address: string): Promise<string> {
+  const { text, isShort } = await portableAccess(placesIn(context.paths), address);
   if (isShort) {
     context.print('stderr', 'it is valid for an hour at most; on a server of Kubernetes, for a year\n');
   }
-  printResult(context, options, { kubeconfig: text }, (it) => it.kubeconfig);
+  return text;
+}
+
+async function ofUser(context: Context, address: string, user: string): Promise<string> {
+  const { kubeconfig } = await orderAgent<{ kubeconfig: string }>(context, '/v1/k3s/kubeconfig', { user });
+  context.print('stderr', `it is valid for ${USER_DAYS} days, or until the account is disabled\n`);
+  return forHost(kubeconfig, address);
 }

@@ -159,7 +159,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const slurm = createSlurmOrders({ paths, channel: discovery.channel, get: store.get });
   const keep = createKeep(client);
   const snapshots = createKubeSnapshots({ paths, channel: discovery.channel, get: store.get, log });
-  const k3s = createK3sOrders({ paths, get: store.get, keep, snapshots });
+  const k3s = createK3sOrders({ paths, get: store.get, keep, ask, snapshots });
   const every = createEvery({
     units,
     selfArgv: processes.selfArgv(),

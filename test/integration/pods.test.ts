@@ -1,71 +1,96 @@
 // needs: images, cpu 1.5, memory 4 GiB
-/**
- * Pods in containers of an image with the layer `k3s`, made of a real one: CLUSTEROS_K3S=/path/to/k3s, with an archive of
- * the pause image beside it, `pause.tar`, and one of coredns if there is any, `coredns.tar`.
- */
+/** Pods in containers of an image with a real k3s: see test/cluster/k3s/real-image.ts. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { test } from 'node:test';
-import { digestOf } from '../../build/assemble/manifest.ts';
-import { run } from '../../build/host.ts';
+import { after, before, describe, test } from 'node:test';
+import { run, tryRun } from '../../build/host.ts';
+import { buildWithK3s, IDLE_IMAGE, WITHOUT_K3S } from '../cluster/k3s/real-image.ts';
+import { eventuallyHolds } from '../cluster/waits.ts';
 import { type TestEngine, testEngine } from '../docker/engine.ts';
-import { buildWithCli, cli } from '../images.ts';
+import { cli } from '../images.ts';
 
-const K3S = process.env.CLUSTEROS_K3S;
-const CLUSTER = ['--name', 'cospods'];
+const NAME = 'cospods';
 const LIMIT_MS = 900_000;
+const SOON = { deadlineMs: 180_000, everyMs: 2_000 };
 /** What a kubelet would set for the whole machine. */
 const MACHINE = ['vm/overcommit_memory', 'vm/panic_on_oom', 'kernel/panic', 'kernel/panic_on_oops'];
 
-test('a quick cluster runs pods, and changes no setting of the machine', {
-  skip: K3S === undefined && 'CLUSTEROS_K3S names no k3s',
-}, async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'cos-pods-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const engine = await testEngine();
-  const cluster = (...argv: string[]) =>
-    run(cli('cluster', ...argv, ...CLUSTER), { env: engine.env, timeoutMs: LIMIT_MS });
-  t.after(async () => {
+describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
+  let folder: string;
+  let engine: TestEngine;
+  let settings: string[];
+  const options = () => ({ env: engine.env, timeoutMs: LIMIT_MS });
+  const cluster = (...argv: string[]) => run(cli('cluster', ...argv, '--name', NAME), options());
+  /** @returns all that it printed, also when it failed */
+  const on = async (node: string, line: string) => {
+    const { stdout, stderr } = await tryRun(
+      ['docker', 'exec', `${NAME}-${node}`, 'sh', '-c', line],
+      options(),
+    );
+    return stdout + stderr;
+  };
+  const shows = (node: string, line: string, wanted: RegExp) =>
+    eventuallyHolds(`${line} shows ${wanted}`, async () => assert.match(await on(node, line), wanted), SOON);
+
+  before(async () => {
+    folder = mkdtempSync(path.join(tmpdir(), 'cos-pods-'));
+    engine = await testEngine();
+    const image = await buildWithK3s(folder, 'docker');
+    settings = settingsOfMachine();
+    await cluster(
+      'up',
+      '--k3s',
+      '--nodes',
+      '5',
+      '--subnet',
+      '10.97.0.0/16',
+      '--limit',
+      '600',
+      '--image',
+      image,
+    );
+  });
+  after(async () => {
     await cluster('clean');
     await engine.end();
+    rmSync(folder, { recursive: true, force: true });
   });
-  writeFileSync(path.join(folder, 'cluster.yaml'), await definition(K3S ?? '', folder, engine));
-  const { image } = await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'docker'] });
-  const before = settingsOfMachine();
-  const options = ['--k3s', '--nodes', '2', '--subnet', '10.97.0.0/16', '--limit', '600'];
-  await cluster('up', ...options, '--image', image);
-  const { stdout } = await cluster('test', '--only', 'pods');
-  assert.match(stdout, /^(10 of 10 checks passed|9 of 10 checks passed, 1 skipped: coredns .*)\n$/);
-  assert.deepEqual(settingsOfMachine(), before);
+
+  test('it runs pods, and changes no setting of the machine', async (t) => {
+    const { stdout } = await cluster('test', '--only', 'pods');
+    t.diagnostic(stdout.trim());
+    assert.match(stdout, /^(10 of 10 checks passed|9 of 10 checks passed, 1 skipped: coredns .*)\n$/);
+    assert.deepEqual(settingsOfMachine(), settings);
+  });
+
+  test('the kubeconfig of an account works in its namespace, until it is disabled', async () => {
+    await on('node2', 'node-agent user add ada');
+    await shows('node2', 'node-agent k3s kubeconfig --user ada --server 10.42.255.3 >/tmp/ada', /90 days/);
+    const kubectl = 'kubectl --kubeconfig /tmp/ada';
+    await shows('node2', `${kubectl} run mine ${IDLE_IMAGE}`, /created/);
+    await shows('node2', `${kubectl} get pods`, /mine .* Running/);
+    assert.match(await on('node2', `${kubectl} get secrets --namespace kube-system`), /Forbidden/);
+    assert.match(await on('node2', `${kubectl} run root --privileged ${IDLE_IMAGE}`), /violates PodSecurity/);
+    await on('node2', 'node-agent user disable ada');
+    await shows('node2', `${kubectl} get pods`, /must be logged in/);
+  });
+
+  test('a node that shuts down moves its pods first, and takes pods again when it is back', async () => {
+    await shows('node1', `kubectl create deployment web --replicas=1 ${IDLE_IMAGE}`, /created/);
+    const pods = 'kubectl get pods --no-headers --output wide';
+    await shows('node1', pods, /web.* Running/);
+    const [first = ''] = /node\d/.exec(await on('node1', pods)) ?? [];
+    const other = first === 'node1' ? 'node2' : 'node1';
+    await run(['docker', 'stop', '--time', '180', `${NAME}-${first}`], options());
+    // Without a drain Kubernetes would wait five minutes.
+    await shows(other, pods, new RegExp(`^web.* Running .* (?!${first})node\\d.*\\n$`));
+    await run(['docker', 'start', `${NAME}-${first}`], options());
+    await shows(other, `kubectl get node ${first}`, / Ready /);
+  });
 });
 
 function settingsOfMachine(): string[] {
   return MACHINE.map((name) => readFileSync(`/proc/sys/${name}`, 'utf8'));
-}
-
-/** An image with this k3s, and with the one container image that every pod stands on. */
-async function definition(k3s: string, folder: string, engine: TestEngine): Promise<string> {
-  const beside = (name: string) => path.join(path.dirname(k3s), name);
-  const system = path.join(folder, 'pause.tar');
-  const help = (await run([k3s, 'agent', '--help'])).stdout;
-  const pause = /--pause-image .*default: "([^"]+)"/.exec(help)?.[1] ?? '';
-  const docker = (...argv: string[]) => run(['docker', ...argv], { env: engine.env, timeoutMs: LIMIT_MS });
-  const loaded = await docker('load', '--input', beside('pause.tar'));
-  await docker('tag', /^Loaded image: (\S+)$/m.exec(loaded.stdout)?.[1] ?? '', pause);
-  await docker('save', '--output', system, pause);
-  const hasNames = existsSync(beside('coredns.tar'));
-  return JSON.stringify({
-    base: 'debian-13',
-    layers: { k3s: true },
-    images: hasNames ? [beside('coredns.tar')] : [],
-    k3s: {
-      version: `${/v\d+\.\d+\.\d+/.exec((await run([k3s, '--version'])).stdout)?.[0]}+k3s1`,
-      binary: k3s,
-      images: system,
-      sha256: { binary: (await digestOf(k3s)).sha256, images: (await digestOf(system)).sha256 },
-    },
-    node: { workloads: { 'k3s-server': { components: hasNames ? ['coredns'] : [] } } },
-  });
 }

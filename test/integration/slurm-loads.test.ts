@@ -60,9 +60,7 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
   });
 
   scenario('a job that cannot run says why, and status says why a node is drained', async (holder, on) => {
-    const large = await sbatch(on, '--nodes=4');
-    await shows(on, ['squeue', '--format=%r'], /Partition(NodeLimit|Config)/);
-    await on.must(['scancel', large]);
+    await assert.rejects(sbatch(on, '--nodes=4'), /Requested node configuration is not available/);
     await sbatch(on, '--partition=fast');
     await shows(on, ['squeue', '--format=%r'], /Partition(NodeLimit|Config)/);
     await on.must(['node-agent', 'label', on.name, 'disk=ssd']);

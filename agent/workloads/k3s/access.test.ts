@@ -12,7 +12,7 @@ import { placesIn } from './membership.ts';
 
 const CA = '-----BEGIN CERTIFICATE-----\nMA==\n-----END CERTIFICATE-----\n';
 
-test('a kubeconfig for another machine keeps all but the address, and expects the name in the mesh', () => {
+test('a kubeconfig for another machine changes only the address, and expects the mesh name', () => {
   const text = kubeconfigText('https://10.42.255.3:6443', { ca: CA, token: 'a.b-c' });
   const [here, there] = [parse(text), parse(forHost(text, 'localhost:7000'))];
   assert.equal(here.clusters[0].cluster.server, 'https://10.42.255.3:6443');

@@ -1,14 +1,21 @@
 import * as z from 'zod';
+import { unknownAccount } from '../../accounts/names.ts';
 import { AgentError } from '../../errors.ts';
 import { clock, files } from '../../host.ts';
+import { accountName } from '../../records/records.ts';
 import type { NodeContext } from '../workload.ts';
 import { askServers } from './ask-servers.ts';
 import { apiUrl, NAME, type Places } from './config.ts';
+import { ADMIN_GRANT, userGrant } from './grants.ts';
 
 /** Kind of the question by which a node that is no server gets access to the API. */
 export const ACCESS = 'kubernetes-access';
 
-/** An administrator's, for a while: the certificates that last are on servers only. */
+/** Kind of the question for the access of a person, and its body. */
+export const USER_ACCESS = 'kubernetes-user';
+export const personSchema = z.object({ name: accountName, id: z.int().positive() });
+
+/** For a while: the certificates that last are on servers only. */
 const accessSchema = z.object({
   /** PEM */
   ca: z.string().startsWith('-----BEGIN CERTIFICATE-----'),
@@ -17,7 +24,6 @@ const accessSchema = z.object({
 
 type Access = z.infer<typeof accessSchema>;
 
-export const ACCESS_SECONDS = 3_600;
 const LIMIT = 64 * 1024;
 
 /** Keeps the file by which root and its group use `kubectl` on a node that is no server; servers have one of their own. */
@@ -29,12 +35,33 @@ export function createAccess(nowMs = clock.monotonicMs) {
     const access = await askServers(context, ACCESS, accessSchema);
     if (access === undefined) return;
     await files.writeVolatile(kubeconfig, kubeconfigText(apiUrl(context.settings), access), 0o640);
-    renewMs = nowMs() + (ACCESS_SECONDS * 1_000) / 2;
+    renewMs = nowMs() + (ADMIN_GRANT.seconds * 1_000) / 2;
   };
 }
 
+/**
+ * A kubeconfig for an account of the cluster: see `userGrant`. Its server is to be set by {@link forHost}.
+ *
+ * @throws AgentError `account.unknown`, `account.disabled`, `k3s.no-access`
+ */
+export async function userAccess(context: Pick<NodeContext, 'ask' | 'view'>, name: string): Promise<string> {
+  const user = context.view.get('registry')?.accounts?.users.find((it) => it.name === name);
+  if (user === undefined) throw unknownAccount(name);
+  if (user.disabled) {
+    throw new AgentError({
+      code: 'account.disabled',
+      exit: 'refused',
+      message: `the account ${name} is disabled`,
+      fix: `node-agent user enable ${name}`,
+    });
+  }
+  const access = await askServers(context, USER_ACCESS, accessSchema, { name, id: user.id });
+  if (access === undefined) throw noAccess();
+  return kubeconfigText(NAME, access, userGrant(user).namespace);
+}
+
 /** In the form in which k3s writes it on a server. Pure. */
-export function kubeconfigText(server: string, { ca, token }: Access): string {
+export function kubeconfigText(server: string, { ca, token }: Access, namespace = 'default'): string {
   return `apiVersion: v1
 kind: Config
 clusters:
@@ -45,6 +72,7 @@ clusters:
 contexts:
 - context:
     cluster: default
+    namespace: ${namespace}
     user: default
   name: default
 current-context: default
@@ -64,14 +92,7 @@ users:
  */
 export async function portableAccess({ kubeconfig }: Places, host: string) {
   const found = await files.readLimited(kubeconfig, LIMIT);
-  if (found === undefined) {
-    throw new AgentError({
-      code: 'k3s.no-access',
-      exit: 'notRunning',
-      message: 'this node has no access to Kubernetes now',
-      fix: 'node-agent status says what k3s-server or k3s-agent waits for',
-    });
-  }
+  if (found === undefined) throw noAccess();
   const text = found.bytes.toString('utf8');
   return { text: forHost(text, host), isShort: /^ +token: /m.test(text) };
 }
@@ -79,4 +100,13 @@ export async function portableAccess({ kubeconfig }: Places, host: string) {
 /** The certificate of the API is for the name in the mesh, wherever the connection begins. Pure. */
 export function forHost(text: string, host: string): string {
   return text.replace(/^( +)server: .*$/m, `$1server: https://${host}\n$1tls-server-name: ${NAME}`);
+}
+
+function noAccess(): AgentError {
+  return new AgentError({
+    code: 'k3s.no-access',
+    exit: 'notRunning',
+    message: 'this node has no access to Kubernetes now',
+    fix: 'node-agent status says what k3s-server or k3s-agent waits for',
+  });
 }

@@ -1,3 +1,4 @@
+import { enabledIds } from '../../accounts/kept-accounts.ts';
 import { allCardsOf } from '../../discovery/own-card.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { expected } from '../../errors.ts';
@@ -59,7 +60,7 @@ export function createK3sApi(kubeIn = createKube): Role {
 }
 
 /**
- * Servers, nodes and their labels become those of the cluster.
+ * Servers, nodes, their labels and the people with access become those of the cluster.
  *
  * @returns its nodes before; undefined while the cluster is not known well enough
  */
@@ -78,6 +79,7 @@ async function followCluster(context: RoleContext, kube: Kube): Promise<readonly
   const called = new Map(allCardsOf(context.view).map(({ id, name }) => [id, name]));
   for (const name of departed(nodes, { members, called, names: registry.names })) await kube.removeNode(name);
   await followLabels(kube, nodes, registry);
+  if (registry.accounts !== undefined) await kube.revokeAllBut(enabledIds(registry.accounts));
   return nodes;
 }
 

@@ -7,9 +7,10 @@ export async function askServers<T>(
   { ask, view }: Pick<NodeContext, 'ask' | 'view'>,
   kind: string,
   schema: z.ZodType<T>,
+  body?: unknown,
 ): Promise<T | undefined> {
   for (const server of serversIn(view)) {
-    const [answer] = await ask(kind, [server]);
+    const [answer] = await ask(kind, [server], body);
     const { data } = schema.safeParse(answer);
     if (data !== undefined) return data;
   }

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
+import { ACCOUNT_LABEL, type Grant, SERVICE_ACCOUNTS } from './grants.ts';
 import {
   firstFault,
   jsonOf,
@@ -42,13 +43,12 @@ export interface Kube {
   welcome(name: string): Promise<void>;
   /** Null removes a label; a node that has gone is fine. @throws AgentError `k3s.no-answer` */
   label(name: string, changes: LabelChanges): Promise<void>;
-  /** An administrator's access that expires. @throws AgentError `k3s.no-answer` */
-  grant(seconds: number): Promise<{ readonly ca: string; readonly token: string }>;
+  /** A token that expires. @throws AgentError `k3s.no-answer` */
+  grant(grant: Grant): Promise<{ readonly ca: string; readonly token: string }>;
+  /** End the tokens of all people but those with these ids. @throws AgentError `k3s.no-answer` */
+  revokeAllBut(accounts: readonly number[]): Promise<void>;
 }
 
-/** Whom the tokens of {@link Kube.grant} name. Deleting it ends them all. */
-const ADMIN = { name: 'clusteros-admin', namespace: 'kube-system' };
-const GROUP = 'rbac.authorization.k8s.io';
 const grantSchema = z.object({ status: z.object({ token: z.string() }) });
 
 const AS_PATCH = { 'content-type': 'application/merge-patch+json' };
@@ -85,6 +85,11 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     return text;
   }
 
+  async function remove(resource: string): Promise<void> {
+    const { status } = await ask('DELETE', resource);
+    if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
+  }
+
   async function change(name: string, patch: object): Promise<void> {
     const { status } = await ask('PATCH', `/api/v1/nodes/${encodeURIComponent(name)}`, AS_PATCH, patch);
     if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
@@ -116,10 +121,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       for (const kind of OF_USERS) if (rowsIn(await list(`${kind}?${query}`)).length > 0) return true;
       return false;
     },
-    async removeNode(name) {
-      const { status } = await ask('DELETE', `/api/v1/nodes/${encodeURIComponent(name)}`);
-      if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
-    },
+    removeNode: (name) => remove(`/api/v1/nodes/${encodeURIComponent(name)}`),
     async evacuate({ name, isCordoned }, { returns }) {
       // Without the label, the cordon of an operator outlasts `welcome`.
       if (!isCordoned)
@@ -144,17 +146,15 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     welcome: (name) =>
       change(name, { metadata: { labels: { [LEAVING_LABEL]: null } }, spec: { unschedulable: null } }),
     label: (name, labels) => change(name, { metadata: { labels } }),
-    async grant(expirationSeconds) {
-      const accounts = `/api/v1/namespaces/${ADMIN.namespace}/serviceaccounts`;
-      await create(accounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: ADMIN });
-      await create(`/apis/${GROUP}/v1/clusterrolebindings`, {
-        apiVersion: `${GROUP}/v1`,
-        kind: 'ClusterRoleBinding',
-        metadata: { name: ADMIN.name },
-        roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: 'cluster-admin' },
-        subjects: [{ kind: 'ServiceAccount', ...ADMIN }],
-      });
-      const made = await create(`${accounts}/${ADMIN.name}/token`, {
+    async revokeAllBut(accounts) {
+      const query = new URLSearchParams({ labelSelector: ACCOUNT_LABEL, includeObject: 'Metadata' });
+      for (const { name, labels } of rowsIn(await list(`${SERVICE_ACCOUNTS}?${query}`))) {
+        if (!accounts.includes(Number(labels[ACCOUNT_LABEL]))) await remove(`${SERVICE_ACCOUNTS}/${name}`);
+      }
+    },
+    async grant({ holder, objects, seconds: expirationSeconds }) {
+      for (const [collection, object] of objects) await create(collection, object);
+      const made = await create(`${SERVICE_ACCOUNTS}/${holder.name}/token`, {
         apiVersion: 'authentication.k8s.io/v1',
         kind: 'TokenRequest',
         spec: { expirationSeconds },

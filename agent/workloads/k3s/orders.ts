@@ -3,7 +3,8 @@ import type { View } from '../../engine/controller.ts';
 import type { Done } from '../../engine/done.ts';
 import { AgentError } from '../../errors.ts';
 import type { Paths } from '../../paths.ts';
-import type { Keep } from '../workload.ts';
+import type { Keep, NodeContext } from '../workload.ts';
+import { userAccess } from './access.ts';
 import { type KubeSnapshots, kubeFolder } from './snapshots/keeper.ts';
 import { type RestoreWish, restore } from './snapshots/restore.ts';
 
@@ -14,12 +15,15 @@ export interface K3sOrders {
   /** Those of this node, oldest first. */
   kubernetesSnapshots(): Promise<readonly SnapshotFile[]>;
   restoreKubernetes(wish: RestoreWish): Promise<Done>;
+  /** For the account with this name. */
+  userKubeconfig(name: string): Promise<string>;
 }
 
 interface OrderDeps {
   readonly paths: Paths;
   readonly get: View['get'];
   readonly keep: Keep;
+  readonly ask: NodeContext['ask'];
   readonly snapshots: KubeSnapshots;
 }
 
@@ -34,6 +38,7 @@ export function createK3sOrders(deps: OrderDeps): K3sOrders {
         fix: 'run it on a server: node-agent status shows k3s-server there',
       });
     },
+    userKubeconfig: (name) => userAccess({ ask: deps.ask, view: deps }, name),
     kubernetesSnapshots: () => listSnapshots(kubeFolder(deps.paths)),
     restoreKubernetes: (wish) => restore(deps, wish),
   };

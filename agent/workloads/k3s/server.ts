@@ -3,8 +3,9 @@ import { ownCardOf } from '../../discovery/own-card.ts';
 import { expected } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
-import { ACCESS, ACCESS_SECONDS } from './access.ts';
+import { ACCESS, personSchema, USER_ACCESS } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
+import { ADMIN_GRANT, userGrant } from './grants.ts';
 import { createKube, type Kube } from './kube.ts';
 import { answerLeaving, LEAVE, RETURN, SHUTDOWN } from './leaving.ts';
 import {
@@ -53,12 +54,6 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
     await keep(SERVER, { cluster, servers: { [me]: seat }, begun: false } satisfies Seats, revision);
     return BEGINS;
   }
-
-  /** An empty answer has the node ask another server. */
-  const moved = async (id: string, kind: string): Promise<unknown> => {
-    if (own === undefined || kube === undefined) return {};
-    return (await answerLeaving(kube, id, kind).catch((error) => expected(error, 'k3s.'))) ?? {};
-  };
 
   function isAbandoned({ cluster, begun, servers }: Seats, { get }: NodeContext['view']): boolean {
     if (begun) return false;
@@ -133,14 +128,30 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
         const isServer = asker in own.seats.servers;
         return { cluster, seat, address: own.address, agentToken, ...(isServer ? { serverToken } : {}) };
       },
-      [ACCESS]: async () => {
-        if (own === undefined || kube === undefined) return {};
-        return (await kube.grant(ACCESS_SECONDS).catch((error) => expected(error, 'k3s.'))) ?? {};
-      },
-      ...Object.fromEntries(
-        [LEAVE, RETURN, SHUTDOWN].map((kind) => [kind, (asker = self) => moved(asker, kind)]),
+      ...apiAnswers(
+        () => own && kube,
+        () => self,
       ),
     },
+  };
+}
+
+/** What other nodes ask of the API here. An empty answer has them ask another server. */
+function apiAnswers(kubeNow: () => Kube | undefined, self: () => string): NodeWorkload['answers'] {
+  const answer =
+    (work: (kube: Kube, asker: string, body: unknown) => Promise<unknown>) =>
+    async (asker = self(), body?: unknown) => {
+      const kube = kubeNow();
+      return (kube && (await work(kube, asker, body).catch((error) => expected(error, 'k3s.')))) ?? {};
+    };
+  const moves = [LEAVE, RETURN, SHUTDOWN].map((kind) => [
+    kind,
+    answer((kube, id) => answerLeaving(kube, id, kind)),
+  ]);
+  return {
+    [ACCESS]: answer((kube) => kube.grant(ADMIN_GRANT)),
+    [USER_ACCESS]: answer((kube, _, body) => kube.grant(userGrant(personSchema.parse(body)))),
+    ...Object.fromEntries(moves),
   };
 }
 

@@ -7,17 +7,18 @@ import type { NamespaceOptions } from '../namespaces/cluster.ts';
  * `CLUSTEROS_K3S=/path/to/k3s`: the real one, fetched or built by hand, with an archive of the pause image beside it,
  * `pause.tar`, and a template of containerd's configuration where this machine needs one.
  */
-const REAL = process.env.CLUSTEROS_K3S;
+export const REAL_K3S = process.env.CLUSTEROS_K3S;
 
+export const PAUSE = 'docker.io/clusteros/pause:1';
 const TEMPLATE = 'config-v3.toml.tmpl';
 
 /** What an image with the layer `k3s` has below /usr/lib, with the stand-in unless there is a real k3s. */
 export function k3sHosts(): Pick<NamespaceOptions, 'files' | 'containers'> {
   const scripts = K3S_FILES.filter((file) => file.path.startsWith(K3S_FOLDER));
-  const program = REAL === undefined ? standIn() : real(REAL);
+  const program = REAL_K3S === undefined ? standIn() : real(REAL_K3S);
   return {
     files: [...scripts, { path: `${K3S_FOLDER}/k3s`, mode: 0o755, text: `#!/bin/sh\n${program}` }],
-    containers: REAL !== undefined,
+    containers: REAL_K3S !== undefined,
   };
 }
 
@@ -38,10 +39,11 @@ done
 mkdir -p /var/lib/rancher
 case $1 in server | agent)
   data=$(sed -n 's/.*"data-dir": "\\(.*\\)".*/\\1/p' "$3")
+  ln -sfn "\${data%/*}/etc" /etc/rancher
   ln -sf '${folder}/pause.tar' "$data/agent/images/"
   mkdir -p "$data/agent/etc/containerd"
   [ ! -e '${folder}/${TEMPLATE}' ] || cp '${folder}/${TEMPLATE}' "$data/agent/etc/containerd/"
-  set -- "$@" --pause-image docker.io/clusteros/pause:1 --kubelet-arg "cgroup-root=/$name"
+  set -- "$@" --pause-image ${PAUSE} --kubelet-arg "cgroup-root=/$name"
   ;;
 esac
 exec '${program}' "$@"

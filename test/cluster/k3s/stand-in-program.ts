@@ -247,7 +247,8 @@ async function join(server: string): Promise<void> {
 
 async function main(): Promise<void> {
   if (!(config['flannel-iface'] in networkInterfaces())) fail(`no interface ${config['flannel-iface']}`);
-  const passwordFile = path.join(path.dirname(config['data-dir']), 'etc', 'node-password');
+  const passwordFile = path.join(path.dirname(config['data-dir']), 'etc', 'node', 'password');
+  mkdirSync(path.dirname(passwordFile), { recursive: true });
   if (!existsSync(passwordFile))
     writeFileSync(passwordFile, randomBytes(16).toString('hex'), { mode: 0o600 });
   const password = readFileSync(passwordFile, 'utf8');

@@ -83,7 +83,7 @@ test('one Kubernetes forms, and recovers automatically after every loss', async 
     await summary(machines, '4 of 4 nodes ready, 3 servers');
 
     // With it goes all that k3s had there, also what would let it in again.
-    const password = () => again.readText(`${again.paths.state}/../rancher/etc/node-password`);
+    const password = () => again.readText(`${again.paths.state}/../rancher/etc/node/password`);
     const before = await password();
     await again.must(['node-agent', 'reset', '--yes'], { timeoutMs: 200_000 });
     await eventually('a new Kubernetes begins', async () => (await password()) !== before, SOON);

@@ -1,0 +1,71 @@
+/** The objects of Kubernetes behind a token: who it names, and what that one may do. Pure. */
+import { LABELS } from './config.ts';
+
+export interface Grant {
+  /** The service account that the token names. Deleting it ends all its tokens. */
+  readonly holder: { readonly name: string; readonly namespace: string };
+  /** To be created first, each in its collection. */
+  readonly objects: readonly (readonly [collection: string, object: object])[];
+  /** How long the token is valid. */
+  readonly seconds: number;
+}
+
+const RBAC = 'rbac.authorization.k8s.io';
+/** Of the service account of a person; its value is the id of their account. */
+export const ACCOUNT_LABEL = `${LABELS}account`;
+export const USER_DAYS = 90;
+
+const ADMIN = { name: 'clusteros-admin', namespace: 'kube-system' };
+/** Those of all grants. */
+export const SERVICE_ACCOUNTS = `/api/v1/namespaces/${ADMIN.namespace}/serviceaccounts`;
+
+/** Full rights for an hour: for root on a node that is no server. */
+export const ADMIN_GRANT: Grant = {
+  holder: ADMIN,
+  seconds: 3_600,
+  objects: [
+    serviceAccount(ADMIN),
+    [`/apis/${RBAC}/v1/clusterrolebindings`, binding('ClusterRoleBinding', 'cluster-admin', ADMIN)],
+  ],
+};
+
+/**
+ * The role `edit` in a namespace of their own, whose pods get no privileges on their node ("Pod Security Standards",
+ * baseline). The id is part of its name, so that a later account with the same name does not inherit it.
+ */
+export function userGrant({
+  name,
+  id,
+}: {
+  readonly name: string;
+  readonly id: number;
+}): Grant & { readonly namespace: string } {
+  const namespace = `${name.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')}-${id}`;
+  // Outside their namespace, where they could remove its label, or create tokens that last longer.
+  const holder = { name: `user-${namespace}`, namespace: ADMIN.namespace };
+  const metadata = { name: namespace, labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } };
+  return {
+    namespace,
+    holder,
+    seconds: USER_DAYS * 86_400,
+    objects: [
+      ['/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata }],
+      serviceAccount(holder, { [ACCOUNT_LABEL]: String(id) }),
+      [`/apis/${RBAC}/v1/namespaces/${namespace}/rolebindings`, binding('RoleBinding', 'edit', holder)],
+    ],
+  };
+}
+
+function serviceAccount(holder: Grant['holder'], labels = {}): Grant['objects'][number] {
+  return [SERVICE_ACCOUNTS, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...holder, labels } }];
+}
+
+function binding(kind: string, role: string, holder: Grant['holder']): object {
+  return {
+    apiVersion: `${RBAC}/v1`,
+    kind,
+    metadata: { name: holder.name },
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
+    subjects: [{ kind: 'ServiceAccount', ...holder }],
+  };
+}
