@@ -130,7 +130,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
           spec: { unschedulable: true },
         });
       const query = new URLSearchParams({
-        fieldSelector: `spec.nodeName=${name},status.phase!=Succeeded,status.phase!=Failed`,
+        fieldSelector: `spec.nodeName=${name}`,
       });
       const pods = movablePods(await list(`/api/v1/pods?${query}`, AS_METADATA)).filter(
         ({ hasOwner }) => hasOwner || !returns,
