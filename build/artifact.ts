@@ -4,10 +4,11 @@ import type { LayerFile } from '../image-layers/layer.ts';
 import type { BuiltAgent } from './agent/bundle.ts';
 import { licenceTexts, NOTICES } from './agent/components.ts';
 import { diskIdentifiers } from './assemble/disk/identifiers.ts';
-import { digestOf, manifestText, readManifest } from './assemble/manifest.ts';
+import { manifestText, readManifest } from './assemble/manifest.ts';
 import { makeRootTree } from './assemble/root-tree.ts';
 import { TARGET_RECIPES } from './assemble/targets.ts';
 import { readTarIndex } from './assemble/tree/tar-index.ts';
+import { digestOf, syncAndDigest, syncDuring } from './cache/file-digest.ts';
 import { closureDigest } from './cache/import-closure.ts';
 import { sourceDigest } from './cache/source-digest.ts';
 import { keyOf } from './cache.ts';
@@ -122,7 +123,7 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
       epoch,
       imageId,
     });
-    await recipe.assemble(file, {
+    const assembly = recipe.assemble(file, {
       plan,
       root,
       ids,
@@ -131,6 +132,7 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
       workFolder: work,
       onProgress: (done, total) => input.report({ done, total }),
     });
+    await syncDuring(file, assembly);
     if (signal.aborted) throw interrupted();
     await assertUnchanged(largeFiles);
     const artifact = await describe(file);
@@ -197,13 +199,8 @@ async function licenceFiles(): Promise<LayerFile[]> {
   ];
 }
 
-/** Reads a file while the disk takes it. */
 async function describe(file: string) {
-  const onDisk = files.sync(file).catch((cause) => {
-    throw files.storageError('file.unwritable', `cannot write ${file}`, cause);
-  });
-  const [digest] = await Promise.all([digestOf(file), onDisk]);
-  return { file: path.basename(file), ...digest };
+  return { file: path.basename(file), ...(await syncAndDigest(file)) };
 }
 
 /** Media with the same system have the same name here: ids derive from it, and shared parts are built once. */

@@ -1,6 +1,6 @@
 /** The large files of an image: fetched or found on this machine, and compared with what they must be. */
 import * as path from 'node:path';
-import { digestOf } from './assemble/manifest.ts';
+import { digestOf } from './cache/file-digest.ts';
 import type { Cache } from './cache.ts';
 import type { LargeFile } from './definition/plan.ts';
 import { humanSize } from './definition/size.ts';

@@ -1,6 +1,6 @@
 /** One of our programs as a file, with its digest next to it, by which we recognize it. */
 import * as path from 'node:path';
-import { digestOf } from './assemble/manifest.ts';
+import { digestOf } from './cache/file-digest.ts';
 import { files } from './host.ts';
 import { assertMayWrite } from './may-write.ts';
 

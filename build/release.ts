@@ -4,7 +4,8 @@
  */
 import * as path from 'node:path';
 import { licenceTexts, NOTICES } from './agent/components.ts';
-import { checksumsText, digestOf } from './assemble/manifest.ts';
+import { checksumsText } from './assemble/manifest.ts';
+import { digestOf } from './cache/file-digest.ts';
 import { OperatorError } from './errors.ts';
 import { files, interrupted } from './host.ts';
 import { assertMayFill, inTheWay } from './may-write.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import release from '../../bin/node-release.json' with { type: 'json' };
 import manifest from '../../package.json' with { type: 'json' };
-import { digestOf } from '../assemble/manifest.ts';
+import { digestOf } from '../cache/file-digest.ts';
 import { readRecord } from '../cache/record.ts';
 import { type Cache, keyOf } from '../cache.ts';
 import { OperatorError } from '../errors.ts';
@@ -108,7 +108,8 @@ async function makeExecutable(
   // V8 of one architecture cannot compile for another.
   const config = { ...SEA_CONFIG, executable, useCodeCache: arch === ownArch };
   await files.writeAtomic(path.join(work, 'sea.json'), JSON.stringify(config));
-  await run([...ENDS_WITH_US, builder, ...BUILDER_FLAGS, '--build-sea', 'sea.json'], {
+  // The packages are installed meanwhile, and take much longer.
+  await run([...ENDS_WITH_US, 'nice', builder, ...BUILDER_FLAGS, '--build-sea', 'sea.json'], {
     cwd: work,
     signal,
     timeoutMs: 300_000,

@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
+import { digestOf } from '../cache/file-digest.ts';
 import { planOf } from '../rootfs/testing/archive.ts';
-import { checksumsText, digestOf, type ManifestInput, manifestText, readManifest } from './manifest.ts';
+import { checksumsText, type ManifestInput, manifestText, readManifest } from './manifest.ts';
 import { freshFolder, needs, output } from './testing/images.ts';
 
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import manifest from '../../package.json' with { type: 'json' };
 import type { LargeFile, Plan } from '../definition/plan.ts';
-import { files } from '../host.ts';
 import type { ArchiveState } from '../rootfs/archive.ts';
 import type { InstalledPackage } from '../rootfs/dpkg-status.ts';
 
@@ -80,7 +79,7 @@ const readSchema = z.object({
   packages: z.array(z.unknown()),
 });
 
-/** What tells whether an artifact is up to date. Undefined for a text that is cut off, edited or of another kind. */
+/** What tells whether an artifact is up to date. Undefined for a string that is cut off, edited or of another kind. */
 export function readManifest(text: string): z.infer<typeof readSchema> | undefined {
   try {
     return readSchema.safeParse(JSON.parse(text)).data;
@@ -94,21 +93,4 @@ export function checksumsText(
   entries: readonly { readonly file: string; readonly sha256: string }[],
 ): string {
   return entries.map(({ file, sha256 }) => `${sha256}  ${file}\n`).join('');
-}
-
-/** SHA-256 of a file, and its size in bytes. */
-export async function digestOf(file: string): Promise<{ sha256: string; bytes: number }> {
-  const handle = await files.openFile(file, 'r');
-  try {
-    const digest = createHash('sha256');
-    const buffer = Buffer.allocUnsafe(1024 * 1024);
-    for (let bytes = 0; ; ) {
-      const { bytesRead } = await handle.read(buffer, 0, buffer.length, bytes);
-      if (bytesRead === 0) return { sha256: digest.digest('hex'), bytes };
-      digest.update(buffer.subarray(0, bytesRead));
-      bytes += bytesRead;
-    }
-  } finally {
-    await handle.close();
-  }
 }

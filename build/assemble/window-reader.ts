@@ -10,13 +10,15 @@ const LARGE = 1024 * 1024;
  */
 export class WindowReader {
   readonly #handle: files.FileHandle;
-  #window = Buffer.allocUnsafe(WINDOW);
+  #window: Buffer;
   /** A caller has a view of it. */
   #lent = false;
   #start = 0;
   #length = 0;
 
-  constructor(handle: files.FileHandle) {
+  /** @param window bytes read ahead; fewer for a reader that skips most of the file */
+  constructor(handle: files.FileHandle, window = WINDOW) {
+    this.#window = Buffer.allocUnsafe(window);
     this.#handle = handle;
   }
 
@@ -46,7 +48,7 @@ export class WindowReader {
   /**
    * Like {@link read}, without a copy, for short-lived bytes: they keep a whole window in memory.
    *
-   * @param length at most a window, 4 MiB
+   * @param length at most a window
    */
   async view(position: number, length: number): Promise<Buffer> {
     if (position < this.#start || position + length > this.#start + this.#length) await this.#slide(position);
@@ -58,9 +60,9 @@ export class WindowReader {
   }
 
   async #slide(position: number): Promise<void> {
-    if (this.#lent) this.#window = Buffer.allocUnsafe(WINDOW);
+    if (this.#lent) this.#window = Buffer.allocUnsafe(this.#window.length);
     this.#lent = false;
-    this.#length = await this.#readInto(this.#window, 0, WINDOW, position);
+    this.#length = await this.#readInto(this.#window, 0, this.#window.length, position);
     this.#start = position;
   }
 

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { z } from 'zod';
 import { files } from '../host.ts';
+import { syncAndDigest } from './file-digest.ts';
 
 /** The file of an entry that is written last: an entry without it never was complete. */
 export const RECORD_NAME = 'entry.json';
 const EDGE = 64 * 1024;
-const CHUNK = 4 * 1024 * 1024;
 
 const recordSchema = z.strictObject({
   format: z.literal(1),
@@ -68,22 +68,8 @@ async function regularFiles(folder: string, inside = ''): Promise<string[]> {
 
 async function describe(folder: string, name: string): Promise<EntryRecord['files'][number]> {
   const file = path.join(folder, name);
-  const handle = await files.openFile(file, 'r');
-  try {
-    const hash = createHash('sha256');
-    const buffer = Buffer.allocUnsafe(CHUNK);
-    let bytes = 0;
-    for (;;) {
-      const { bytesRead } = await handle.read(buffer, 0, CHUNK, bytes);
-      if (bytesRead === 0) break;
-      hash.update(buffer.subarray(0, bytesRead));
-      bytes += bytesRead;
-    }
-    await handle.sync();
-    return { path: name, bytes, sha256: hash.digest('hex'), edges: await edgesOf(file, bytes) };
-  } finally {
-    await handle.close();
-  }
+  const { bytes, sha256 } = await syncAndDigest(file);
+  return { path: name, bytes, sha256, edges: await edgesOf(file, bytes) };
 }
 
 async function edgesOf(file: string, bytes: number): Promise<string> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import * as z from 'zod';
-import { digestOf } from '../assemble/manifest.ts';
+import { digestOf } from '../cache/file-digest.ts';
 import { OperatorError } from '../errors.ts';
 import { files, places } from '../host.ts';
 import { assertMayFill, assertMayWrite, inTheWay } from '../may-write.ts';

@@ -1,6 +1,6 @@
 /** Verifies a folder of artifacts with nothing but the folder and, optionally, the signer's public key. */
 import * as path from 'node:path';
-import { digestOf } from '../assemble/manifest.ts';
+import { digestOf } from '../cache/file-digest.ts';
 import { OperatorError } from '../errors.ts';
 import { files } from '../host.ts';
 import { MANIFEST, manifestsAmong, parseSums, SIGNATURE, SUMS, type Sum } from './checksums.ts';

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { digestOf } from '../../build/assemble/manifest.ts';
+import { digestOf } from '../../build/cache/file-digest.ts';
 import { runCli } from '../../build/cli/testing/run-cli.ts';
 import { loadInventory } from '../../build/rollout/inventory.ts';
 import { withSsh } from '../../build/rollout/ssh.ts';

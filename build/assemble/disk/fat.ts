@@ -69,7 +69,7 @@ export async function makeFat(contents: readonly FatFile[], options: FatOptions)
       await run(['mcopy', '-m', '-i', image, ...sources, `::/${place}`], { env, signal });
       await files.remove(from);
     }
-    return await readSparse(image, options.size);
+    return await readSparse(image, options);
   } finally {
     await files.remove(folder);
   }
@@ -87,14 +87,15 @@ function byFolder(contents: readonly FatFile[]): [folder: string, group: FatFile
   return groups;
 }
 
-/** A file that is zeros for the most part: what is not. */
-async function readSparse(file: string, size: number): Promise<DiskImage> {
+/** The parts of a volume that are not zeros. Reading the free clusters, most of it, would fill as much page cache. */
+async function readSparse(file: string, { size, kind }: FatOptions): Promise<DiskImage> {
   const segments: Segment[] = [];
   const handle = await files.openFile(file, 'r');
   try {
     const reader = new WindowReader(handle);
     const window = Buffer.alloc(WINDOW);
-    for (let offset = 0; offset < size; offset += WINDOW) {
+    const end = Math.min(size, await usedBytes(reader, kind));
+    for (let offset = 0; offset < end; offset += WINDOW) {
       const bytes = window.subarray(0, Math.min(WINDOW, size - offset));
       await reader.copy(offset, bytes.length, bytes, 0);
       if (!isZero(bytes)) segments.push({ offset, length: bytes.length, source: Buffer.from(bytes) });
@@ -105,4 +106,29 @@ async function readSparse(file: string, size: number): Promise<DiskImage> {
     await handle.close();
   }
   return inOrder(size, segments);
+}
+
+/** Up to the end of the last cluster whose entry in the table is not zero. The first cluster has the number 2. */
+async function usedBytes(reader: WindowReader, kind: FatOptions['kind']): Promise<number> {
+  const { table, data, cluster } = fatLayout(await reader.read(0, 512));
+  const entries = await reader.read(table.offset, table.length);
+  const last = Math.floor(entries.findLastIndex((byte) => byte !== 0) / (kind / 8));
+  return data + (last - 1) * cluster;
+}
+
+/**
+ * Where the first table and the clusters of a volume are, in bytes. Pure.
+ *
+ * Source: Microsoft, FAT32 File System Specification 1.03, "Boot Sector and BPB".
+ */
+export function fatLayout(boot: Buffer) {
+  const sector = boot.readUInt16LE(11);
+  const table = {
+    offset: boot.readUInt16LE(14) * sector,
+    length: (boot.readUInt16LE(22) || boot.readUInt32LE(36)) * sector,
+  };
+  /** 0 for FAT32, whose root folder is the first cluster. */
+  const root = boot.readUInt16LE(17) * 32;
+  const data = table.offset + boot.readUInt8(16) * table.length + root;
+  return { table, root, data, cluster: boot.readUInt8(13) * sector };
 }

@@ -28,7 +28,9 @@ async function pack(file: string, options: AssembleOptions): Promise<void> {
   const time = String(options.epoch);
   const fixed = ['-all-root', '-root-mode', '0755', '-no-xattrs', '-mkfs-time', time, '-all-time', time];
   const quiet = ['-noappend', '-no-progress', '-quiet', '-exports'];
-  await run(['mksquashfs', '-', file, '-tar', ...quiet, ...SQUASHFS_OPTIONS, ...fixed], {
+  // It would take a quarter of the machine's memory, page by page, to find duplicates among a handful of files.
+  const lean = ['-mem', '64M', '-no-duplicates'];
+  await run(['mksquashfs', '-', file, '-tar', ...quiet, ...lean, ...SQUASHFS_OPTIONS, ...fixed], {
     feed: (write) => writeLiveTar(write, options),
     signal: options.signal,
   });

@@ -1,5 +1,6 @@
 /** Parts of file systems that are read although they hold only zeros: they must be written to a used disk. */
 
+import { fatLayout } from '../disk/fat.ts';
 import { BLOCK_SIZE, geometryOf, groupLayout } from '../ext4/geometry.ts';
 import type { DiskImage } from '../segments.ts';
 import type { Stretch } from './image-map.ts';
@@ -27,20 +28,12 @@ export function ext4Tables({ size, segments }: DiskImage): Stretch[] {
   return joined;
 }
 
-/**
- * Of a FAT: reserved sectors, both tables and the root folder.
- *
- * Source: Microsoft, FAT32 File System Specification 1.03, "Boot Sector and BPB".
- */
+/** Of a FAT: reserved sectors, both tables and the root folder. */
 export function fatTables({ segments }: Pick<DiskImage, 'segments'>): Stretch {
   const [first] = segments;
   if (first?.offset !== 0 || !(first.source instanceof Uint8Array))
     throw new Error('a FAT has no boot sector');
   const volume = Buffer.from(first.source.buffer, first.source.byteOffset, first.length);
-  const sector = volume.readUInt16LE(11);
-  const cluster = volume.readUInt8(13) * sector;
-  const tableSectors = volume.readUInt16LE(22) || volume.readUInt32LE(36);
-  const rootEntries = volume.readUInt16LE(17);
-  const tables = (volume.readUInt16LE(14) + volume.readUInt8(16) * tableSectors) * sector;
-  return { from: 0, to: tables + (rootEntries === 0 ? cluster : rootEntries * 32) };
+  const { root, data, cluster } = fatLayout(volume);
+  return { from: 0, to: root === 0 ? data + cluster : data };
 }

@@ -10,6 +10,8 @@ import { WindowReader } from '../window-reader.ts';
 import type { NodeKind, Tree, TreeNode } from './node.ts';
 
 const BLOCK = 512;
+/** The data of larger files is never read. */
+const WINDOW = 512 * 1024;
 /** Entries that say something about the next one: pax, and GNU tar's long names and links. */
 const HEADERS = ['x', 'L', 'K'];
 /** Far above what names and attributes take: a longer one is damage, and not worth its memory. */
@@ -38,7 +40,7 @@ interface Header {
  * @throws Error when the archive is damaged or cut off, or when a hard link has no target
  */
 export async function readTarIndex(handle: files.FileHandle): Promise<Tree> {
-  const reader = new WindowReader(handle);
+  const reader = new WindowReader(handle, WINDOW);
   const tree: Tree = new Map();
   let pax = new Map<string, Buffer>();
   for (let at = 0; ; ) {

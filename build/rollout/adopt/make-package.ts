@@ -2,7 +2,7 @@ import * as path from 'node:path';
 import { AGENT_PATH } from '../../../image-layers/agent.ts';
 import type { BaseName } from '../../../image-layers/layer.ts';
 import type { BuiltAgent } from '../../agent/bundle.ts';
-import { digestOf } from '../../assemble/manifest.ts';
+import { digestOf } from '../../cache/file-digest.ts';
 import { closureDigest } from '../../cache/import-closure.ts';
 import { type Cache, keyOf } from '../../cache.ts';
 import type { Definition } from '../../definition/definition.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
-import { digestOf } from '../../../build/assemble/manifest.ts';
+import { digestOf } from '../../../build/cache/file-digest.ts';
 import type { Target } from '../../../build/definition/plan.ts';
 import { run } from '../../../build/host.ts';
 import { buildWithCli } from '../../images.ts';
