@@ -47,7 +47,7 @@ else {
 
 function costRows(cost: Cost | undefined): string[][] {
   if (cost === undefined) return [];
-  const { throughput, p50, p99 } = cost.ratios;
+  const { throughput, p50, p99, p99Apart } = cost.ratios;
   const row = (what: string, ratio: number, aim: string, holds: boolean) => [
     `${what}, of plain`,
     ratio.toFixed(2),
@@ -58,6 +58,12 @@ function costRows(cost: Cost | undefined): string[][] {
     row('jobs a second', throughput, `at least ${AIMS.throughput}`, throughput >= AIMS.throughput),
     row('sbatch, median', p50, `at most ${AIMS.p50}`, p50 <= AIMS.p50),
     row('sbatch, p99', p99, `at most ${AIMS.p99}`, p99 <= AIMS.p99),
+    row(
+      'the same, other nodes on idle processors only',
+      p99Apart,
+      `at most ${AIMS.p99}`,
+      p99Apart <= AIMS.p99,
+    ),
   ];
 }
 

@@ -60,11 +60,11 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
   });
 
   scenario('a job that cannot run says why, and status says why a node is drained', async (holder, on) => {
-    await assert.rejects(sbatch(on, '--nodes=4'), /Requested node configuration is not available/);
-    await sbatch(on, '--partition=fast');
-    await shows(on, ['squeue', '--format=%r'], /Partition(NodeLimit|Config)/);
+    for (const option of ['--nodes=4', '--partition=fast']) {
+      await assert.rejects(sbatch(on, option), /Requested node configuration is not available/);
+    }
     await on.must(['node-agent', 'label', on.name, 'disk=ssd']);
-    await drained(on);
+    await shows(on, ['srun', '--partition=fast', 'hostname'], new RegExp(on.name));
     await on.must(['node-agent', 'slurm', 'drain', holder.name, '--reason', 'new disk']);
     await shows(on, ['node-agent', 'status', '--json'], /SLURM 2\S+; node\d is drained since 2\S+: new disk/);
     await on.must(['node-agent', 'slurm', 'resume', holder.name]);

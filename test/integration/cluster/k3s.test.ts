@@ -3,11 +3,13 @@
  * Kubernetes on every node, which nobody sets up: who its servers are, and how it comes back. With a stand-in for k3s
  * (test/cluster/k3s/stand-in-program.ts), or a real one: CLUSTEROS_K3S=/path/to/k3s.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { StatusDocument } from '../../../agent/api/view.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
+import { askApi } from '../../cluster/k3s/ask.ts';
 import { k3sHosts } from '../../cluster/k3s/files.ts';
 import { imageArchive } from '../../cluster/k3s/image-archive.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';
@@ -43,7 +45,7 @@ test('one Kubernetes forms, and recovers automatically after every loss', async 
     await first.must(['node-agent', 'label', labelled, 'disk=ssd']);
     await eventually(
       'Kubernetes has the label',
-      async () => /"clusteros.io.disk": ?"ssd"/.test(await ask(first, '/api/v1/nodes')),
+      async () => /"clusteros.io.disk": ?"ssd"/.test(await askApi(first, '/api/v1/nodes')),
       SOON,
     );
     const worker = machines.find((_, index) => began[index]?.serverToken === undefined);
@@ -193,14 +195,6 @@ async function summary(machines: readonly Machine[], wanted: string): Promise<vo
     },
     SOON,
   );
-}
-
-/** As the administrator, of the server on this machine. */
-async function ask(machine: Machine, url: string): Promise<string> {
-  const tls = `${machine.paths.state}/../rancher/k3s/server/tls`;
-  const who = ['--cacert', `${tls}/server-ca.crt`, '--cert', `${tls}/client-admin.crt`];
-  const key = ['--key', `${tls}/client-admin.key`];
-  return machine.must(['curl', '--silent', '--fail', ...who, ...key, `https://127.0.0.1:6443${url}`]);
 }
 
 /** With what `kubectl` would use there, at the address that moves; the certificate has no such name in the stand-in. */
