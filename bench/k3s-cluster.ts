@@ -64,7 +64,7 @@ async function measureWiped(worker: HostMachine, server: HostMachine): Promise<P
 }
 
 function isOfName({ code }: { readonly code: string }): boolean {
-  return code.includes('name');
+  return code.startsWith('registry.name-');
 }
 
 /** The worst case: one machine leads that etcd and has the address. Ms to an answer there, and at a server that is left. */

@@ -6,7 +6,7 @@ export interface Note {
   readonly tries: number;
 }
 
-/** Paths that changed and were not taken yet. */
+/** Paths that changed and were not read yet. */
 export interface Notes {
   /** @param before what is known of the change from an earlier time */
   add(path: string, before?: Partial<Note>): void;

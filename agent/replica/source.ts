@@ -6,7 +6,7 @@ export interface Source {
   watch(changed: () => void): void;
   /** When to take what there is, in ms since boot; undefined while there is nothing. */
   dueMs(): number | undefined;
-  /** What changed and was not taken; undefined for nothing. */
+  /** What changed and was not read yet; undefined for nothing. */
   behind(): Behind | undefined;
   /**
    * Read what changed.

@@ -3,6 +3,7 @@ import { allCardsOf } from '../../discovery/own-card.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { expected } from '../../errors.ts';
 import { clock } from '../../host.ts';
+import { until } from '../until.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { API_ADDRESS, K3S } from './config.ts';
 import { createKube, type Kube } from './kube.ts';
@@ -47,16 +48,22 @@ export function createK3sApi(kubeIn = createKube): Role {
     async tend(context, signal) {
       trouble = [];
       while (!signal.aborted) {
+        const names = namesIn(context);
         try {
           const found = await followCluster(context, kubeOf(context));
           if (found !== undefined) trouble = await report(context, kubeOf(context), found, lasting);
         } catch (error) {
           expected(error, 'k3s.', 'etcd.');
         }
-        await clock.pause(LOOK_MS, signal);
+        // A machine that was installed again cannot join before its former node is removed.
+        await until(async () => namesIn(context) !== names, LOOK_MS, signal);
       }
     },
   };
+}
+
+function namesIn({ view }: RoleContext): string {
+  return JSON.stringify(view.get('registry')?.names);
 }
 
 /**

@@ -90,8 +90,18 @@ export async function membershipOf(
 
 const OTHER = { server: 'k3s-agent', agent: 'k3s-server' } as const;
 
-/** Whether k3s of the other kind has gone from this node: both have the same data. @returns why not */
-export function mayStart({ view }: Pick<NodeContext, 'view'>, kind: 'server' | 'agent'): true | Obstacle {
+/** Whether this node has its name, and k3s of the other kind has gone: both have the same data. @returns why not */
+export function mayStart(
+  { view, me }: Pick<NodeContext, 'view' | 'me'>,
+  kind: 'server' | 'agent',
+): true | Obstacle {
+  const own = ownCardOf(view)?.name ?? '';
+  if ((view.get('registry')?.names[own] ?? me) !== me) {
+    return {
+      reason: `another node has the name ${own}`,
+      endedBy: 'node-agent status says how this one gets it',
+    };
+  }
   const other = view.get('workloads')?.find(({ name }) => name === OTHER[kind]);
   if (other?.state === 'unwanted') return true;
   return { reason: `${OTHER[kind]} is being stopped on this node`, endedBy: 'a few seconds' };

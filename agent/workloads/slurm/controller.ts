@@ -1,6 +1,7 @@
 import { allCardsOf, ownCardOf } from '../../discovery/own-card.ts';
 import { AgentError, expected } from '../../errors.ts';
 import { clock, files, programs } from '../../host.ts';
+import { until } from '../until.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { answers } from './answers.ts';
 import { configFile, STATE, slurm, stateFolder } from './commands.ts';
@@ -21,7 +22,6 @@ import {
 import { createStrays } from './recovery/strays.ts';
 import { createConfiguration } from './settings/configuration.ts';
 import { memoryPerProcessor, NODES_FORMAT, nodesIn, summaryOf } from './summary.ts';
-import { until } from './until.ts';
 
 export const CONTROLLER_PROGRAM = '/usr/sbin/slurmctld';
 /** More than the numbers that can be given between two looks, and array tasks take theirs when they start. */

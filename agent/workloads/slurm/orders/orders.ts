@@ -7,11 +7,11 @@ import type { Done } from '../../../engine/done.ts';
 import { AgentError, expected } from '../../../errors.ts';
 import { children } from '../../../host.ts';
 import type { Paths } from '../../../paths.ts';
+import { until } from '../../until.ts';
 import { stateFolder } from '../commands.ts';
 import { CONTROLLER_PROGRAM } from '../controller.ts';
 import { CONTROLLER } from '../node.ts';
 import type { LostJob } from '../recovery/record.ts';
-import { until } from '../until.ts';
 import { carryOut } from './holder.ts';
 import { type Answer, answerSchema, type RunningJob, type Wish, wishSchema } from './wishes.ts';
 

@@ -1,8 +1,8 @@
 import { AgentError } from '../../../errors.ts';
 import { clock } from '../../../host.ts';
+import { until } from '../../until.ts';
 import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm } from '../commands.ts';
-import { until } from '../until.ts';
 import type { Ended } from './ended.ts';
 import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';

@@ -1,4 +1,4 @@
-import { clock } from '../../host.ts';
+import { clock } from '../host.ts';
 
 /** Look twice a second. @returns whether it held in time; an abort ends it early */
 export async function until(
