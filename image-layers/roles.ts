@@ -1,6 +1,10 @@
+import { DEFAULT_SETTINGS } from '../agent/config/settings.ts';
 import { AGENT_PATH } from './agent.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
+
+/** The time that a node gets to shut down: it waits for its jobs first, and systemd then gives its units 90 s. */
+export const STOP_SECONDS = DEFAULT_SETTINGS.shutdown.wait + 90;
 
 /** What moves from node to node with its lease. None of it outlives the agent that holds the lease. */
 export const roles: Layer = {

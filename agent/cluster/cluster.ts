@@ -153,6 +153,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     log,
     view: store,
     ask,
+    isDraining: (): boolean => every.isDraining(),
     roles: installed(ROLES),
   });
   const accounts = createAccounts(paths, SESSIONS);

@@ -35,6 +35,7 @@ interface EveryController extends Controller {
   leave(signal: AbortSignal): Promise<void>;
   /** See `NodeWorkload.drain`. @returns what still runs here */
   drain(signal: AbortSignal): Promise<readonly string[]>;
+  isDraining(): boolean;
   /** The node stays after all. */
   resume(): void;
 }
@@ -56,7 +57,8 @@ export function createEvery(deps: EveryDeps): EveryController {
   let before = '';
   let lastView: View | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
-  const contextNow = () => lastView && contextOf(deps, lastView, () => nowMs() - drainedMs < DRAIN_MS);
+  const isDraining = () => nowMs() - drainedMs < DRAIN_MS;
+  const contextNow = () => lastView && contextOf(deps, lastView, isDraining);
   // A pass and an order to stop everything must not meddle with the same units.
   const turns = createTurns();
 
@@ -127,6 +129,7 @@ export function createEvery(deps: EveryDeps): EveryController {
           restMs: SOON_MS,
         };
       }),
+    isDraining,
     async drain(signal) {
       drainedMs = nowMs();
       const context = contextNow();

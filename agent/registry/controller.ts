@@ -1,4 +1,5 @@
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
+import type { Genesis } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
 import { AgentError } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
@@ -30,6 +31,8 @@ const WRITES_APART_MS = 5_000;
  */
 export function createRegistry({ client, log }: RegistryDeps): Controller {
   let mirror: Mirror | undefined;
+  /** UUID of the cluster that the mirror follows. */
+  let cluster: string | undefined;
   let nudge = () => {};
   let lastWrite = { mark: '', atMs: Number.NEGATIVE_INFINITY };
   let absences: Absences = new Map();
@@ -46,6 +49,15 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
     }
   };
 
+  /** A watch continues at a revision, which means nothing in another cluster. */
+  const follow = async ({ uuid, ancestors = [] }: Genesis): Promise<void> => {
+    if (uuid === cluster) return;
+    await mirror?.close();
+    // After a recovery the last copy serves until the next one is there.
+    read = read && ancestors.includes(cluster ?? '') ? { ...read, version: -1 } : undefined;
+    [mirror, cluster] = [undefined, uuid];
+  };
+
   return {
     name: 'registry',
     inputs: ['consensus', 'ownCard', 'mesh', 'facts', 'gossip'],
@@ -53,6 +65,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
       const consensus = view.get('consensus');
+      if (consensus?.genesis !== undefined) await follow(consensus.genesis);
       const last = read && { outputs: { registry: read.found.registry } };
       if (consensus === undefined || consensus.endpoints.length === 0) return last ?? {};
       mirror ??= createMirror(client, log, () => nudge());

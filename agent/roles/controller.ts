@@ -33,6 +33,8 @@ interface RolesDeps {
   readonly log: Log;
   readonly view: Pick<View, 'get'>;
   readonly ask: RoleContext['ask'];
+  /** The machine is about to shut down: systemd would start no unit of a role. */
+  readonly isDraining?: () => boolean;
   readonly roles?: readonly Role[];
   readonly time?: Time;
 }
@@ -120,7 +122,10 @@ export function createRoles(deps: RolesDeps): RolesController {
           log,
         );
       }
-      const results = (seats ?? []).map((seat) => seat.decide(world));
+      const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
+      const results = (seats ?? []).map((seat) =>
+        seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
+      );
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
       }
@@ -172,6 +177,7 @@ function stateOf(
   return replica === undefined ? own : { ...own, replica };
 }
 
+const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'its next boot' };
 const OTHER_CLUSTER: Obstacle = {
   reason: 'this node is ending the roles of its former cluster',
   endedBy: 'a few seconds',

@@ -4,6 +4,7 @@ import { Option } from 'commander';
 import { readClusterKey, readPublicKeys } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
 import { writeVolume } from '../../firstboot/volume.ts';
+import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import { chooseAccelerator } from '../../qemu/accel.ts';
 import { FIRMWARE_KINDS, type FirmwareKind } from '../../qemu/argv.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';
@@ -41,7 +42,7 @@ interface BootFlags {
 }
 
 /** How long a clean shutdown may take before the machine is killed. */
-const POWERDOWN_LIMIT_MS = 90_000;
+const POWERDOWN_LIMIT_MS = STOP_SECONDS * 1_000;
 
 export const registerBoot: Register = (program, context) => {
   program

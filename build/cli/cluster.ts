@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import { askAll, chooseNode, listNodes, noCluster, removeCluster } from '../docker/cluster.ts';
 import { type Engine, findEngine } from '../docker/engine.ts';
 import { stateFolderOf } from '../docker/state.ts';
@@ -14,8 +15,6 @@ interface NameFlag {
 }
 
 /** systemd ends its units in an orderly way; the agent alone may take twenty seconds. */
-/** A minute more than a node waits for its jobs, unless `shutdown.wait` is set. */
-const STOP_SECONDS = 180;
 
 export const registerCluster: Register = (program, context) => {
   const family = program

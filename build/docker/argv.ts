@@ -1,4 +1,5 @@
 /** The quick cluster as command lines of docker(1). Pure. */
+import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import {
   DEVICES,
   LABELS,
@@ -21,7 +22,7 @@ export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
   return [
     ...['run', '--detach', '--tty', '--name', node.container, '--hostname', node.name],
     ...labels(cluster, node).flatMap((label) => ['--label', label]),
-    ...['--network', networkOf(cluster), '--ip', node.address],
+    ...['--network', networkOf(cluster), '--ip', node.address, '--stop-timeout', String(STOP_SECONDS)],
     ...flagsOfRights(cluster),
     ...TMPFS.flatMap((place) => ['--tmpfs', place]),
     ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`],

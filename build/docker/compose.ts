@@ -1,6 +1,7 @@
 /** The quick cluster as a file for docker compose. Pure. Source: the Compose specification. */
 
 import { stringify } from 'yaml';
+import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import {
   DEVICES,
   LABELS,
@@ -42,6 +43,7 @@ export function composeText(cluster: QuickCluster): string {
           security_opt: rights.security,
           tmpfs: [...TMPFS],
           stop_signal: 'SIGRTMIN+3',
+          stop_grace_period: `${STOP_SECONDS}s`,
           labels: { [LABELS.cluster]: cluster.name, [LABELS.node]: name, [LABELS.address]: address },
           // A dollar sign is compose's own.
           environment: Object.fromEntries(

@@ -16,6 +16,11 @@ const LIMIT_MS = 900_000;
 const SOON = { deadlineMs: 180_000, everyMs: 2_000 };
 /** What a kubelet would set for the whole machine. */
 const MACHINE = ['vm/overcommit_memory', 'vm/panic_on_oom', 'kernel/panic', 'kernel/panic_on_oops'];
+const securityContext = {
+  ...{ runAsUser: 65534, runAsNonRoot: true, allowPrivilegeEscalation: false },
+  ...{ capabilities: { drop: ['ALL'] }, seccompProfile: { type: 'RuntimeDefault' } },
+};
+const RESTRICTED = { spec: { containers: [{ name: 'mine', securityContext }] } };
 
 describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
   let folder: string;
@@ -69,10 +74,17 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
     await on('node2', 'node-agent user add ada');
     await shows('node2', 'node-agent k3s kubeconfig --user ada --server 10.42.255.3 >/tmp/ada', /90 days/);
     const kubectl = 'kubectl --kubeconfig /tmp/ada';
-    await shows('node2', `${kubectl} run mine ${IDLE_IMAGE}`, /created/);
+    await shows(
+      'node2',
+      `${kubectl} run mine ${IDLE_IMAGE} --override-type=strategic --overrides='${JSON.stringify(RESTRICTED)}'`,
+      /created/,
+    );
     await shows('node2', `${kubectl} get pods`, /mine .* Running/);
     assert.match(await on('node2', `${kubectl} get secrets --namespace kube-system`), /Forbidden/);
     assert.match(await on('node2', `${kubectl} run root --privileged ${IDLE_IMAGE}`), /violates PodSecurity/);
+    const expose = `${kubectl} expose pod mine --port=80 --dry-run=server`;
+    await shows('node2', `${expose} --external-ip=192.0.2.1`, /only services of the type ClusterIP/);
+    assert.match(await on('node2', expose), /exposed/);
     await on('node2', 'node-agent user disable ada');
     await shows('node2', `${kubectl} get pods`, /must be logged in/);
   });
@@ -83,7 +95,7 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
     await shows('node1', pods, /web.* Running/);
     const [first = ''] = /node\d/.exec(await on('node1', pods)) ?? [];
     const other = first === 'node1' ? 'node2' : 'node1';
-    await run(['docker', 'stop', '--time', '180', `${NAME}-${first}`], options());
+    await run(['docker', 'stop', `${NAME}-${first}`], options());
     // Without a drain Kubernetes would wait five minutes.
     await shows(other, pods, new RegExp(`^web.* Running .* (?!${first})node\\d.*\\n$`));
     await run(['docker', 'start', `${NAME}-${first}`], options());

@@ -27,6 +27,8 @@ export const home: NodeWorkload = {
             audience: 'mesh',
             summary: 'home directories (NFS)',
             boundToMesh: true,
+            // NFS believes the user id that a client names.
+            systemOnly: true,
           },
         ],
   units(context) {

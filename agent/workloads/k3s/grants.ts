@@ -11,7 +11,7 @@ export interface Grant {
 }
 
 const RBAC = 'rbac.authorization.k8s.io';
-/** Of the service account of a person; its value is the id of their account. */
+/** Of the service account and the namespace of a person; its value is the id of their account. */
 export const ACCOUNT_LABEL = `${LABELS}account`;
 export const USER_DAYS = 90;
 
@@ -29,9 +29,50 @@ export const ADMIN_GRANT: Grant = {
   ],
 };
 
+const ADMISSION = 'admissionregistration.k8s.io/v1';
+const POLICY = { apiVersion: ADMISSION, metadata: { name: 'clusteros-account-services' } };
+
+/** Other kinds of services take addresses and ports of the nodes. */
+const INNER_SERVICES_ONLY: Grant['objects'] = [
+  [
+    `/apis/${ADMISSION}/validatingadmissionpolicies`,
+    {
+      ...POLICY,
+      kind: 'ValidatingAdmissionPolicy',
+      spec: {
+        matchConstraints: {
+          namespaceSelector: { matchExpressions: [{ key: ACCOUNT_LABEL, operator: 'Exists' }] },
+          resourceRules: [
+            {
+              apiGroups: [''],
+              apiVersions: ['v1'],
+              operations: ['CREATE', 'UPDATE'],
+              resources: ['services'],
+            },
+          ],
+        },
+        validations: [
+          {
+            expression: "object.spec.type == 'ClusterIP' && !has(object.spec.externalIPs)",
+            message: 'an account may have only services of the type ClusterIP, without externalIPs',
+          },
+        ],
+      },
+    },
+  ],
+  [
+    `/apis/${ADMISSION}/validatingadmissionpolicybindings`,
+    {
+      ...POLICY,
+      kind: 'ValidatingAdmissionPolicyBinding',
+      spec: { policyName: POLICY.metadata.name, validationActions: ['Deny'] },
+    },
+  ],
+];
+
 /**
- * The role `edit` in a namespace of their own, whose pods get no privileges on their node ("Pod Security Standards",
- * baseline). The id is part of its name, so that a later account with the same name does not inherit it.
+ * The role `edit` in a namespace of their own, whose pods get no privileges or volumes of a node ("Pod Security Standards",
+ * restricted). The id is part of its name, so that a later account with the same name does not inherit it.
  */
 export function userGrant({
   name,
@@ -43,12 +84,16 @@ export function userGrant({
   const namespace = `${name.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')}-${id}`;
   // Outside their namespace, where they could remove its label, or create tokens that last longer.
   const holder = { name: `user-${namespace}`, namespace: ADMIN.namespace };
-  const metadata = { name: namespace, labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } };
+  const metadata = {
+    name: namespace,
+    labels: { 'pod-security.kubernetes.io/enforce': 'restricted', [ACCOUNT_LABEL]: String(id) },
+  };
   return {
     namespace,
     holder,
     seconds: USER_DAYS * 86_400,
     objects: [
+      ...INNER_SERVICES_ONLY,
       ['/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata }],
       serviceAccount(holder, { [ACCOUNT_LABEL]: String(id) }),
       [`/apis/${RBAC}/v1/namespaces/${namespace}/rolebindings`, binding('RoleBinding', 'edit', holder)],

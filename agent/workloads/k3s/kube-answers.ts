@@ -94,7 +94,7 @@ export function movablePods(text: string) {
     .filter(({ ownerReferences }) => !ownerReferences.some(({ kind }) => kind === 'DaemonSet'))
     .map(({ name, namespace, deletionTimestamp, ownerReferences }) => ({
       ...{ name, namespace },
-      hasOwner: ownerReferences.length > 0,
+      owner: ownerReferences[0]?.kind,
       isEnding: deletionTimestamp !== undefined,
     }));
 }

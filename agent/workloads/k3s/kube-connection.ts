@@ -5,9 +5,11 @@ import { noAnswer } from './kube-answers.ts';
 const LIMIT = 16 * 1024;
 const ANSWER = { timeoutMs: 5_000, maxBytes: 32 * 1024 * 1024 };
 const CONNECT_MS = 3_000;
+/** Columns and labels in place of whole objects, each of which has tens of KiB; see "Receiving resources as Tables". */
+const AS_TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
 /**
- * Requests to the API as its administrator, and the files of its certificates. Both @throws AgentError `k3s.no-answer`
+ * Requests to the API as its administrator, and the files of its certificates. Each @throws AgentError `k3s.no-answer`
  *
  * @param data folder of k3s
  */
@@ -43,5 +45,23 @@ export function connectionTo(data: string, api: string) {
     return httpsJson.openOrigin(api, { tls: { ca, certificate, key }, connectMs: CONNECT_MS });
   }
 
-  return { ask, read };
+  async function list(resource: string, form = AS_TABLE): Promise<string> {
+    const { status, text } = await ask('GET', resource, form);
+    if (status !== 200) throw noAnswer(`status ${status}`);
+    return text;
+  }
+
+  /** What is there already is fine. */
+  async function create(resource: string, object: object): Promise<string> {
+    const { status, text } = await ask('POST', resource, {}, object);
+    if (status >= 300 && status !== 409) throw noAnswer(`status ${status}`);
+    return text;
+  }
+
+  async function remove(resource: string): Promise<void> {
+    const { status } = await ask('DELETE', resource);
+    if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
+  }
+
+  return { ask, read, list, create, remove };
 }

@@ -46,8 +46,8 @@ test('pods of a DaemonSet and of files stay on a node that leaves', () => {
     pod('old', { deletionTimestamp: '2026-12-20T15:00:00Z' }),
   ];
   assert.deepEqual(movablePods(JSON.stringify({ kind: 'PartialObjectMetadataList', items })), [
-    { name: 'web', namespace: 'lab', hasOwner: true, isEnding: false },
-    { name: 'old', namespace: 'lab', hasOwner: false, isEnding: true },
+    { name: 'web', namespace: 'lab', owner: 'ReplicaSet', isEnding: false },
+    { name: 'old', namespace: 'lab', owner: undefined, isEnding: true },
   ]);
   assert.throws(() => movablePods('{}'), { code: 'k3s.no-answer' });
 });

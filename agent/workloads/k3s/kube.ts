@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
+import { planEvictions } from './evictions.ts';
 import { ACCOUNT_LABEL, type Grant, SERVICE_ACCOUNTS } from './grants.ts';
 import {
   firstFault,
@@ -34,7 +35,7 @@ export interface Kube {
    * Give a node no new pods, and ask its pods to move: those of a DaemonSet stay, and so do those that a
    * PodDisruptionBudget still needs there. To be repeated.
    *
-   * @param how `returns`: pods without a controller stay too, since nothing would create them again
+   * @param how `returns`: see `planEvictions`
    * @returns `NAMESPACE/NAME` of those that have not gone yet
    * @throws AgentError `k3s.no-answer`
    */
@@ -61,34 +62,16 @@ const OF_USERS = [
 ];
 const NOT_BUILT_IN = 'metadata.namespace!=kube-system,metadata.name!=kube-root-ca.crt';
 
-/** Columns and labels in place of whole objects, each of which has tens of KiB; see "Receiving resources as Tables". */
-const AS_TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-
 const nodeSchema = z.object({
   status: z.object({ conditions: z.array(z.object({ type: z.string(), message: z.string().default('') })) }),
 });
 
 /** @param data folder of k3s: its certificates are there once it has started */
 export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`): Kube {
-  const { ask, read } = connectionTo(data, api);
+  const { ask, read, list, create, remove } = connectionTo(data, api);
 
-  async function list(resource: string, form = AS_TABLE): Promise<string> {
-    const { status, text } = await ask('GET', resource, form);
-    if (status !== 200) throw noAnswer(`status ${status}`);
-    return text;
-  }
-
-  /** What is there already is fine. */
-  async function create(resource: string, object: object): Promise<string> {
-    const { status, text } = await ask('POST', resource, {}, object);
-    if (status >= 300 && status !== 409) throw noAnswer(`status ${status}`);
-    return text;
-  }
-
-  async function remove(resource: string): Promise<void> {
-    const { status } = await ask('DELETE', resource);
-    if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
-  }
+  const podsWhere = async (fieldSelector: string) =>
+    movablePods(await list(`/api/v1/pods?${new URLSearchParams({ fieldSelector })}`, AS_METADATA));
 
   async function change(name: string, patch: object): Promise<void> {
     const { status } = await ask('PATCH', `/api/v1/nodes/${encodeURIComponent(name)}`, AS_PATCH, patch);
@@ -129,19 +112,16 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
           metadata: { labels: { [LEAVING_LABEL]: 'yes' } },
           spec: { unschedulable: true },
         });
-      const query = new URLSearchParams({
-        fieldSelector: `spec.nodeName=${name}`,
-      });
-      const pods = movablePods(await list(`/api/v1/pods?${query}`, AS_METADATA)).filter(
-        ({ hasOwner }) => hasOwner || !returns,
-      );
-      for (const { name: pod, namespace, isEnding } of pods) {
-        const metadata = { name: pod, namespace };
-        const wish = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
+      const here = `spec.nodeName=${name}`;
+      const unfinished = `${here},status.phase!=Succeeded,status.phase!=Failed`;
+      const running = await podsWhere(unfinished);
+      const { evicted, awaited } = planEvictions(await podsWhere(here), running, returns);
+      for (const { name: pod, namespace } of evicted) {
+        const wish = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod, namespace } };
         // 429: not yet, by a PodDisruptionBudget.
-        if (!isEnding) await ask('POST', `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, {}, wish);
+        await ask('POST', `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, {}, wish);
       }
-      return pods.map((pod) => `${pod.namespace}/${pod.name}`);
+      return awaited;
     },
     welcome: (name) =>
       change(name, { metadata: { labels: { [LEAVING_LABEL]: null } }, spec: { unschedulable: null } }),

@@ -1,9 +1,11 @@
 import * as z from 'zod';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { clock } from '../../host.ts';
+import { until } from '../until.ts';
 import type { NodeContext } from '../workload.ts';
 import { askServers } from './ask-servers.ts';
 import type { Kube } from './kube.ts';
+import { serversIn } from './seats.ts';
 
 /** Kinds of questions to servers: a node leaves, shuts down, or is back. */
 export const [LEAVE, SHUTDOWN, RETURN] = ['kubernetes-leave', 'kubernetes-shutdown', 'kubernetes-return'];
@@ -14,6 +16,8 @@ const answerSchema = z.object({ pods: z.array(z.string()).readonly() });
 /** Pods with a PodDisruptionBudget may need others first. What is still there then, ends with the node. */
 const LIMIT_MS = 120_000;
 const AGAIN_MS = 2_000;
+/** Longer than an election among the servers. Without any server no pod can move. */
+const SILENT_MS = 10_000;
 
 /** What a server answers. @param id of the node that asks */
 export async function answerLeaving(
@@ -35,10 +39,19 @@ export function createEvacuation() {
   /** Set while the node leaves. */
   let awaited: readonly string[] | undefined;
 
-  const evacuate = async (context: NodeContext, kind: string): Promise<readonly string[]> => {
-    const { pods = [] } = (await askServers(context, kind, answerSchema)) ?? {};
+  const evacuate = async (
+    context: NodeContext,
+    kind: string,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> => {
+    let answer: z.infer<typeof answerSchema> | undefined;
+    const isAnswered = async () => {
+      answer = await askServers(context, kind, answerSchema);
+      return answer !== undefined || serversIn(context.view).length === 0;
+    };
+    await until(isAnswered, SILENT_MS, signal);
     mayBeCordoned = true;
-    return pods;
+    return answer?.pods ?? [];
   };
 
   return {
@@ -46,12 +59,13 @@ export function createEvacuation() {
     begin(): void {
       [mayBeCordoned, awaited] = [true, undefined];
     },
-    drain: async (context: NodeContext) => (await evacuate(context, SHUTDOWN)).map((pod) => `pod ${pod}`),
+    drain: async (context: NodeContext, signal: AbortSignal) =>
+      (await evacuate(context, SHUTDOWN, signal)).map((pod) => `pod ${pod}`),
     async leave(context: NodeContext, signal: AbortSignal): Promise<void> {
       const untilMs = clock.monotonicMs() + LIMIT_MS;
       awaited = [];
       while (!signal.aborted && clock.monotonicMs() < untilMs) {
-        awaited = await evacuate(context, LEAVE);
+        awaited = await evacuate(context, LEAVE, signal);
         if (awaited.length === 0) return;
         await clock.pause(AGAIN_MS, signal);
       }

@@ -5,7 +5,7 @@
  */
 import * as path from 'node:path';
 import { OperatorError } from '../../errors.ts';
-import { files, run } from '../../host.ts';
+import { files, run, thisMachine } from '../../host.ts';
 import type { AssembleOptions } from '../options.ts';
 import { writeLiveTar } from './live-tar.ts';
 
@@ -29,7 +29,7 @@ async function pack(file: string, options: AssembleOptions): Promise<void> {
   const fixed = ['-all-root', '-root-mode', '0755', '-no-xattrs', '-mkfs-time', time, '-all-time', time];
   const quiet = ['-noappend', '-no-progress', '-quiet', '-exports'];
   // It would take a quarter of the machine's memory, page by page, to find duplicates among a handful of files.
-  const lean = ['-mem', '64M', '-no-duplicates'];
+  const lean = ['-mem', `${64 + 8 * thisMachine.availableParallelism()}M`, '-no-duplicates'];
   await run(['mksquashfs', '-', file, '-tar', ...quiet, ...lean, ...SQUASHFS_OPTIONS, ...fixed], {
     feed: (write) => writeLiveTar(write, options),
     signal: options.signal,

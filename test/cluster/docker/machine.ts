@@ -2,6 +2,7 @@ import { nodeCommands } from '../../../build/docker/argv.ts';
 import type { Engine } from '../../../build/docker/engine.ts';
 import { type NodeSpec, networkOf, type QuickCluster, volumesOf } from '../../../build/docker/spec.ts';
 import { clock, files, pasteable } from '../../../build/host.ts';
+import { STOP_SECONDS } from '../../../image-layers/roles.ts';
 import { AGENT_STATE } from '../../../image-layers/state.ts';
 import type { Machine, Seed } from '../machines.ts';
 import { askStatus } from '../status.ts';
@@ -37,8 +38,6 @@ const RUN_MS = 60_000;
 const BOOT_MS = 240_000;
 /** How long docker itself may take on a machine with much to do. */
 const DOCKER_MS = 60_000;
-/** What systemd gives its units. */
-const STOP_SECONDS = 90;
 /** As timeout(1) ends when it had to kill; and any program that SIGKILL ended. */
 const KILLED = 128 + 9;
 
