@@ -16,13 +16,16 @@ test('a new controller fetches the jobs that only the former one had accepted', 
   t.after(() => rmSync(root, { recursive: true }));
   const [former, next] = [path.join(root, 'former'), path.join(root, 'next')];
   const folder = (job: number) => path.join(former, `hash.${job % 10}`, `job.${job}`);
-  for (const job of [7, 8, 9, 10, 11, 12]) {
+  for (const job of [7, 8, 9, 10, 11, 12, 13]) {
     mkdirSync(folder(job), { recursive: true });
     writeFileSync(path.join(folder(job), 'script'), `${job}\0`.padEnd(job === 10 ? LARGE : SMALL, '#'));
     writeFileSync(path.join(folder(job), 'environment'), `of ${job}`);
   }
   const ended = 'JobId=8 UserId=alice(20001) Name=job JobState=COMPLETED EndTime=2026-12-18T15:00:00 \n';
-  writeFileSync(path.join(former, 'ended.log'), ended);
+  writeFileSync(
+    path.join(former, 'ended.log'),
+    ended + ended.replace('=8', '=13').replace('COMPLETED', 'NODE_FAIL'),
+  );
   const members = ['a', 'b'].map((id) => ({ id, status: 'alive' }));
   const ownCard = { body: Buffer.from('{"id":"a"}').toString('base64') };
   const known: Record<string, unknown> = { gossip: { members }, ownCard };
@@ -37,10 +40,14 @@ test('a new controller fetches the jobs that only the former one had accepted', 
   const found = await scriptsAside(next);
   assert.deepEqual(
     found.map(({ job }) => job),
-    ['9', '10', '11', '12'],
+    ['9', '10', '11', '12', '13'],
   );
   const sizes = found.map((it) => readFileSync(path.join(it.folder, 'script')).length);
-  assert.deepEqual(sizes, [SMALL, 0, SMALL, SMALL], 'one that is too large is listed as lost');
+  assert.deepEqual(
+    sizes,
+    [SMALL, 0, SMALL, SMALL, 0],
+    'one that is too large, or failed with a node, is listed as lost',
+  );
 });
 
 test('jobs of a former controller that returns after the recovery are listed as lost', async (t) => {

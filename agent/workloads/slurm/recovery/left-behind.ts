@@ -16,7 +16,7 @@ export const LEFT_BEHIND = 'slurm-left';
 /** Jobs with greater numbers. */
 const question = z.object({ after: z.number() });
 const FILES = ['environment', 'script'] as const;
-/** Each file in base64; without them it is too large to be sent. */
+/** Each file in base64; without them the job is only listed as lost. */
 const left = z.object({
   job: z.string().regex(/^\d{1,10}$/),
   environment: z.string().optional(),
@@ -29,12 +29,14 @@ const PAGE_BYTES = 56 * 1024;
 /** A page of those on this node, in the order of their numbers; empty after the last. */
 export async function leftHere(stateFolder: string, asked: unknown): Promise<readonly Left[]> {
   const { after } = question.parse(asked);
-  const ended = new Set((await readEnded(stateFolder)).map(({ job }) => job));
+  const ended = new Map((await readEnded(stateFolder)).map(({ job, state }) => [job, state]));
   const page: Left[] = [];
   let bytes = 0;
   for (const script of await scriptsIn(stateFolder)) {
-    if (Number(script.job) <= after || ended.has(script.job)) continue;
-    const read = await readFiles(script);
+    // A controller that is cut off fails the jobs that it cannot launch, and nobody hears of it.
+    const isFailed = ended.get(script.job) === 'NODE_FAIL';
+    if (Number(script.job) <= after || (ended.has(script.job) && !isFailed)) continue;
+    const read = isFailed ? { job: script.job } : await readFiles(script);
     bytes += JSON.stringify(read).length;
     if (bytes > PAGE_BYTES) break;
     page.push(read);
