@@ -23,7 +23,7 @@ test('the holder of the API adds servers, sets labels, and counts servers that h
   const done: unknown[] = [];
   const kube: Partial<Kube> = {
     nodes: async () =>
-      // Delta has failed, by gossip.
+      // Delta has failed, by gossip, and has no seat.
       [0, 3].map((at) => ({
         ...{ name: NAMES[at] ?? '', id: IDS[at], isReady: at === 0, isCordoned: false, isLeaving: false },
         labels: { 'node-role.kubernetes.io/control-plane': 'true' },
@@ -46,6 +46,6 @@ test('the holder of the API adds servers, sets labels, and counts servers that h
     3,
     'alpha',
     { 'clusteros.io/disk': 'ssd' },
-    '1 of 2 nodes ready, 2 servers; delta is not ready: its machine does not answer',
+    '1 of 2 nodes ready, 1 server; delta is not ready: its machine does not answer',
   ]);
 });

@@ -18,6 +18,7 @@ import {
   type Seats,
   type Situation,
   seatsIn,
+  serversIn,
   situationIn,
 } from './seats.ts';
 import { createLasting, isDown, summaryOf, troubleWith } from './summary.ts';
@@ -107,7 +108,7 @@ async function report(
     if (alive.has(id)) strange.push(name);
     notReady.set(name, alive.has(id) ? await kube.whyNotReady(name) : 'its machine does not answer');
   }
-  await publish(summaryOf({ nodes, notReady, pods: await kube.pods() }));
+  await publish(summaryOf({ nodes, seated: serversIn(view), notReady, pods: await kube.pods() }));
   const own = (await kube.pods('kube-system')).filter(isDown);
   const last = lasting([...strange, ...own.map(({ name }) => name)], clock.monotonicMs());
   return troubleWith(

@@ -25,7 +25,8 @@ const node = (name: string, isReady: boolean, labels = {}) => ({
 test('what does not run is in the summary with its reason, and in the numbers', () => {
   const nodes = [node('n1', true, SERVER), node('n2', false)];
   const pods = podsIn(JSON.stringify(TABLE));
-  const work = { nodes, notReady: new Map([['n2', 'cni plugin not initialized']]), pods };
+  const seated = ['n1', 'n2'];
+  const work = { nodes, seated, notReady: new Map([['n2', 'cni plugin not initialized']]), pods };
   const { summary, numbers } = summaryOf(work);
   assert.equal(
     summary,
@@ -36,7 +37,8 @@ test('what does not run is in the summary with its reason, and in the numbers', 
   const many = new Map(Array.from({ length: 9 }, (_, at) => [`${at}`.repeat(63), 'x'.repeat(300)]));
   assert.ok(summaryOf({ ...work, notReady: many }).summary.length <= 200, 'the registry takes no longer one');
   const well = { nodes: ['n1', 'n2'].map((name) => node(name, true, SERVER)), notReady: new Map(), pods: [] };
-  assert.equal(summaryOf(well).summary, '2 of 2 nodes ready, 2 servers');
+  assert.equal(summaryOf({ ...well, seated }).summary, '2 of 2 nodes ready, 2 servers');
+  assert.match(summaryOf({ ...well, seated: ['n1'] }).summary, /1 server$/, 'after a restore');
 });
 
 test('an operator hears of nodes and system pods that stay down, and of nothing else', () => {

@@ -5,21 +5,23 @@ import type { KubeNode, KubePod } from './kube-answers.ts';
 
 export interface Work {
   readonly nodes: readonly KubeNode[];
+  /** Ids of the nodes that are to be servers. */
+  readonly seated: readonly string[];
   /** Names of nodes that are not ready, with the reason. */
   readonly notReady: ReadonlyMap<string, string>;
   readonly pods: readonly KubePod[];
 }
 
-/** Kubernetes gives it to a server that has joined. */
+/** Kubernetes gives it to a server that has joined. After a restore, former servers still have it (k3s 1.34). */
 const SERVER_LABEL = 'node-role.kubernetes.io/control-plane';
 /** So that more than one fits into a report. */
 const [MOST_NAMED, REASON_LENGTH] = [2, 60];
 const ENDED = ['Completed', 'Succeeded', 'Terminating'];
 
 /** Kubernetes in a line, and in numbers for Prometheus. What does not run is named with its reason. Pure. */
-export function summaryOf({ nodes, notReady, pods }: Work): Omit<RoleReport, 'fence'> {
+export function summaryOf({ nodes, seated, notReady, pods }: Work): Omit<RoleReport, 'fence'> {
   const ready = nodes.filter(({ isReady }) => isReady).length;
-  const servers = nodes.filter(({ labels }) => SERVER_LABEL in labels).length;
+  const servers = nodes.filter(({ id = '', labels }) => SERVER_LABEL in labels && seated.includes(id)).length;
   const wanted = pods.filter(({ status }) => !ENDED.includes(status));
   const down = wanted.filter(isDown);
   const counts = new Map<string, number>();
