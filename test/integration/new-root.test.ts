@@ -1,5 +1,6 @@
 // needs: images, cpu 1.4, memory 3 GiB
 /** What a node is outlives its image: another root in place of its own, and it starts as the node that it was. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +10,7 @@ import { diskLayout } from '../../build/assemble/disk/partitions.ts';
 import { run } from '../../build/host.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';
+import { eventually } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { cli, testImage } from '../images.ts';
 import { installedMachine } from '../install/machines.ts';
@@ -26,6 +28,10 @@ const WHO = [
   'getent shadow clusteros && ls /etc/sudoers.d',
   'findmnt --noheadings --output SOURCE --target /var/lib/clusteros',
 ].join(' && ');
+
+/** With control groups of version 2, a job runs in a scope of systemd. This one ends well after a shutdown has begun. */
+const JOB = 'until systemctl is-system-running | grep -q stopping; do sleep 5; done; sleep 30; echo finished';
+const OUTPUT = '/home/job.out';
 
 describe('the root of a fresh image in place of its own', { skip: ROOTS }, () => {
   let folder: string;
@@ -62,6 +68,7 @@ describe('the root of a fresh image in place of its own', { skip: ROOTS }, () =>
       const first = await start(true);
       await waitUntilBooted(first);
       const before = await factsOf(first);
+      await startJob(first);
       await first.powerdown(10 * 60_000);
       await first.dispose();
 
@@ -74,6 +81,8 @@ describe('the root of a fresh image in place of its own', { skip: ROOTS }, () =>
       await waitUntilBooted(second);
       assert.deepEqual(await factsOf(second), before);
       t.diagnostic(before.who);
+      t.diagnostic(await second.guest.must(['journalctl', '--unit=clusteros-drain']));
+      assert.equal(await second.guest.readText(OUTPUT), 'finished\n', 'the shutdown waited for the job');
     });
   }
 });
@@ -82,4 +91,14 @@ async function factsOf(machine: Machine) {
   const { id, cluster, consensus } = await readyStatus(machine);
   assert.equal(consensus?.place, 'voter');
   return { id, cluster: cluster.uuid, who: await machine.guest.must(['sh', '-c', WHO]) };
+}
+
+async function startJob({ guest }: Machine): Promise<void> {
+  const soon = { deadlineMs: 10 * 60_000, everyMs: 5_000 };
+  await eventually(
+    'SLURM takes a job',
+    () => guest.must(['sbatch', `--output=${OUTPUT}`, `--wrap=${JOB}`]),
+    soon,
+  );
+  await eventually('the job runs', () => guest.readText(OUTPUT), soon);
 }

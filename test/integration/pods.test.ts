@@ -42,7 +42,7 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
   before(async () => {
     folder = mkdtempSync(path.join(tmpdir(), 'cos-pods-'));
     engine = await testEngine();
-    const image = await buildWithK3s(folder, 'docker');
+    const image = await buildWithK3s(folder);
     settings = settingsOfMachine();
     await cluster(
       'up',

@@ -66,7 +66,7 @@ test('a server that left the cluster leaves at once, unless it is the only one',
 test('whatever fails and returns, a majority of the servers is never given up', () => {
   const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
   const random = randomFrom(seed);
-  for (let round = 0; round < 300; round += 1) {
+  for (let round = 0; round < 3_000; round += 1) {
     let servers = 'a';
     const silent: Record<string, number> = {};
     for (let step = 0; step < 60; step += 1) {

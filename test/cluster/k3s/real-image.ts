@@ -5,7 +5,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { digestOf } from '../../../build/cache/file-digest.ts';
-import type { Target } from '../../../build/definition/plan.ts';
 import { run } from '../../../build/host.ts';
 import { buildWithCli } from '../../images.ts';
 import { PAUSE, REAL_K3S } from './files.ts';
@@ -13,8 +12,8 @@ import { PAUSE, REAL_K3S } from './files.ts';
 /** The `skip` of a test that needs it. */
 export const WITHOUT_K3S = REAL_K3S === undefined && 'CLUSTEROS_K3S names no k3s';
 
-/** @returns the file of the image, below the folder */
-export async function buildWithK3s(folder: string, target: Target): Promise<string> {
+/** @returns the file of the container image, below the folder */
+export async function buildWithK3s(folder: string): Promise<string> {
   const binary = REAL_K3S ?? '';
   const [images, coredns] = [path.join(binary, '../pause.tar'), path.join(binary, '../coredns.tar')];
   const hasNames = existsSync(coredns);
@@ -30,7 +29,7 @@ export async function buildWithK3s(folder: string, target: Target): Promise<stri
     node: { workloads: { 'k3s-server': { components: hasNames ? ['coredns'] : [] } } },
   };
   writeFileSync(path.join(folder, 'cluster.yaml'), JSON.stringify(definition));
-  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', target] })).image;
+  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'docker'] })).image;
 }
 
 /** For kubectl: a container that does nothing. */

@@ -4,14 +4,13 @@ import { files } from '../../../build/host.ts';
 import { createSwitch, type Switch } from '../../../qemu/network.ts';
 import { testImage } from '../../images.ts';
 import type { Capability, Cluster, Machine, MachineOptions } from '../machines.ts';
-import { createQemuMachine, type MachineSize, type QemuMachine } from './machine.ts';
+import { createQemuMachine, type QemuMachine } from './machine.ts';
 
 export interface QemuOptions extends Pick<MachineOptions, 'seed'> {
   /** How many to begin with, all from one image and one seed. */
   readonly machines: number;
   /** Our image of Debian 13, built if need be, unless given. It must stay as it is while the machines live. */
   readonly image?: string;
-  readonly size?: MachineSize;
 }
 
 export interface QemuCluster extends Cluster {
@@ -45,7 +44,6 @@ export async function createQemuCluster(options: QemuOptions): Promise<QemuClust
       folder: path.join(folder, name),
       port: await net.plug(name),
       seed: wanted.seed ?? seed,
-      size: options.size,
     });
     machines.push(machine);
     return machine;

@@ -18,18 +18,12 @@ export interface QemuMachine extends Machine {
   dispose(): Promise<void>;
 }
 
-export interface MachineSize {
-  readonly cpus: number;
-  readonly memoryMiB: number;
-}
-
 interface QemuMachineOptions {
   readonly name: string;
   readonly image: string;
   readonly folder: string;
   readonly port: { readonly socket: string };
   readonly seed?: Seed | undefined;
-  readonly size?: MachineSize | undefined;
 }
 
 /** The card on the cluster's Ethernet, as QEMU calls it; the first one is user networking. */
@@ -50,7 +44,6 @@ export async function createQemuMachine(options: QemuMachineOptions): Promise<Qe
     image,
     folder,
     seed: seedFile,
-    ...options.size,
     network: [
       { kind: 'user', isolated: true, guestPorts: [] },
       { kind: 'switch', socket: port.socket },
