@@ -79,7 +79,6 @@ test('nodes with pods get an explicit list of further rights, and never --privil
     'MKNOD',
     'SYS_PTRACE',
     'seccomp=unconfined',
-    '/var/lib/rancher',
     'NODE_K3S_ENABLED=true',
   ]);
 });

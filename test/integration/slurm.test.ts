@@ -21,7 +21,7 @@ import { depth, howMany } from '../depth.ts';
 const NODES = 3;
 const ROLE = 'slurm-controller';
 const STATE = '/var/lib/clusteros/slurm';
-const ROUNDS = howMany(2, 30, 'faults of the machine with the controller', 45);
+const ROUNDS = howMany(3, 30, 'faults of the machine with the controller', 45);
 /** What the sum of a slow disk and two busy processors may take. */
 const LIMIT_MS = 300_000;
 const SOON = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
