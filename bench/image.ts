@@ -37,8 +37,13 @@ async function bench(): Promise<void> {
 }
 
 async function buildRows(plan: Plan): Promise<string[][]> {
+  await run(['sync']);
   const plain = await seconds('plain mmdebstrap to a folder', () => plainMmdebstrap(plan));
   rmSync(path.join(folder, 'plain'), { recursive: true, force: true });
+  // Both find the archive files in their cache, and a disk that has nothing left to write.
+  await run(['mkdir', COLD]);
+  await run(['cp', '-r', path.join(cacheFolderOf(), 'debs'), path.join(COLD, 'debs')]);
+  await run(['sync']);
   const cold = await seconds('clusteros-build image, cold, to qcow2', () => coldBuild());
   const more = await seconds('clusteros-build image, one more package', () => onePackageMore());
   const { bundle, image } = await rebuildFigures();
@@ -100,8 +105,6 @@ async function plainMmdebstrap(plan: Plan): Promise<void> {
 }
 
 async function coldBuild(): Promise<void> {
-  await run(['mkdir', COLD]);
-  await run(['cp', '-r', path.join(cacheFolderOf(), 'debs'), path.join(COLD, 'debs')]);
   await buildWithCli({
     output: path.join(folder, 'cold'),
     env: { CLUSTEROS_CACHE: COLD },

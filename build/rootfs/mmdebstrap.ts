@@ -59,8 +59,6 @@ interface HookInput {
   readonly work: string;
   /** Archive files of earlier builds. */
   readonly debs: string;
-  /** The Node to run unpack-ahead.ts with, or '' where the hooks cannot reach it. */
-  readonly node: string;
 }
 
 /** The environment of the hooks. */
@@ -72,8 +70,6 @@ export function hookEnvironment({ plan, epoch, packages, below }: Making, given:
     CLUSTEROS_BASE: plan.base.name,
     CLUSTEROS_DEBS: given.debs,
     CLUSTEROS_INITRAMFS: plan.initramfs,
-    // For a few packages it is not worth its start.
-    CLUSTEROS_NODE: below === undefined ? given.node : '',
   };
 }
 

@@ -105,7 +105,7 @@ async function make(making: Making, folder: string, options: PackagesOptions): P
         [...ENDS_WITH_US, ...mmdebstrapArgv(stage, { ...place, tar: path.join(folder, TAR) }, asRoot)],
         {
           env: {
-            ...hookEnvironment(stage, { work: place.work, debs, node: asRoot ? process.execPath : '' }),
+            ...hookEnvironment(stage, { work: place.work, debs }),
             // Not as options of apt: those are arguments, which every user can read, and a file of the image.
             ...proxies,
           },

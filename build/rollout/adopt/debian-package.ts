@@ -5,7 +5,6 @@ import { layerEntries, writeLayer } from '../../assemble/docker/layer-tar.ts';
 import { applyOverlay } from '../../assemble/tree/overlay.ts';
 import { writeAt } from '../../assemble/write-at.ts';
 import { files } from '../../host.ts';
-import { arHeader } from '../../rootfs/ar.ts';
 
 interface PackageContent {
   /** `control`, `postinst` and others, by name. */
@@ -91,4 +90,13 @@ async function* compressed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer
   const fed = feed().catch((error: Error) => void zstd.destroy(error));
   yield* zstd as AsyncIterable<Buffer>;
   await fed;
+}
+
+/** The header of a member: times and owners are zero. */
+function arHeader(name: string, size: number): Buffer {
+  const field = (value: string | number, width: number) => String(value).padEnd(width);
+  return Buffer.from(
+    `${field(name, 16)}${field(0, 12)}${field(0, 6)}${field(0, 6)}${field('100644', 8)}${field(size, 10)}\`\n`,
+    'latin1',
+  );
 }
