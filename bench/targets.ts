@@ -17,7 +17,9 @@ import { median, table, verdict } from './figures.ts';
 import { flashFigures } from './flash-figures.ts';
 import { floorOf } from './target-floors.ts';
 
-const ROUNDS = 3;
+const ROUNDS = 5;
+/** `-- iso usb` measures only these. */
+const ONLY = TARGETS.filter((target) => process.argv.includes(target));
 const AIM = { qcow2: 1.3, docker: 1.3, usb: 1.25, iso: 1.15, flash: 0.5 };
 
 const folder = mkdtempSync(path.join(process.env.CLUSTEROS_BENCH_FOLDER ?? tmpdir(), 'cos-targets-'));
@@ -41,13 +43,14 @@ async function bench(): Promise<void> {
   ];
   const rows = [[...head, 'command, s', 'floor']];
   const made = new Map<Target, TestImage>();
-  for (const target of TARGETS) {
+  for (const target of ONLY.length > 0 ? ONLY : TARGETS) {
     say(`${target} ...`);
     const { image, row } = await figuresOf(target);
     made.set(target, image);
     rows.push(row);
     say(row.join(' | '));
   }
+  if (ONLY.length > 0) return say(`\n${table(rows)}`);
   const together: Times[] = [];
   for (let round = 0; round < ROUNDS; round++) together.push(await buildTimes(TARGETS));
   const [stages, command] = [

@@ -8,7 +8,7 @@ import { manifestText, readManifest } from './assemble/manifest.ts';
 import { makeRootTree } from './assemble/root-tree.ts';
 import { TARGET_RECIPES } from './assemble/targets.ts';
 import { readTarIndex } from './assemble/tree/tar-index.ts';
-import { digestOf, syncAndDigest, syncDuring } from './cache/file-digest.ts';
+import { digestOf, syncAndDigest, syncAndDigestDuring } from './cache/file-digest.ts';
 import { closureDigest } from './cache/import-closure.ts';
 import { sourceDigest } from './cache/source-digest.ts';
 import { keyOf } from './cache.ts';
@@ -132,10 +132,9 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
       workFolder: work,
       onProgress: (done, total) => input.report({ done, total }),
     });
-    await syncDuring(file, assembly);
+    const artifact = { file: fileName(plan), ...(await syncAndDigestDuring(file, assembly, recipe.appends)) };
     if (signal.aborted) throw interrupted();
     await assertUnchanged(largeFiles);
-    const artifact = await describe(file);
     const besides = await Promise.all((recipe.besides?.(file) ?? []).map(describe));
     const { engine } = input;
     const text = manifestText({

@@ -26,6 +26,8 @@ interface TargetRecipe {
   readonly inputs?: (plan: Plan) => unknown;
   /** Files that the assembly writes beside the artifact. */
   readonly besides?: (file: string) => readonly string[];
+  /** The assembly only ever appends to the artifact. */
+  readonly appends?: true;
   /** Write the artifact, whose file is not there yet. It need not be on the disk in the end. */
   readonly assemble: (file: string, options: AssembleOptions) => Promise<void>;
 }
@@ -62,6 +64,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
     programs: [...LIVE_PROGRAMS, 'xorriso'],
     ownFiles: diskFiles,
     inputs: () => LIVE_FILES,
+    appends: true,
     assemble: assembleIso,
   },
 };

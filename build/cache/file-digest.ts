@@ -3,9 +3,18 @@ import { clock, files } from '../host.ts';
 
 const CHUNK = 1024 * 1024;
 const SYNC_MS = 200;
+const GROWTH_MS = 50;
 
-/** SHA-256 in hexadecimal, and the size. @throws OperatorError `file.unreadable` */
-export async function digestOf(file: string): Promise<{ sha256: string; bytes: number }> {
+/**
+ * SHA-256 in hexadecimal, and the size.
+ *
+ * @param mayHaveGrown is asked at the end of the file
+ * @throws OperatorError `file.unreadable`
+ */
+export async function digestOf(
+  file: string,
+  mayHaveGrown = async () => false,
+): Promise<{ sha256: string; bytes: number }> {
   const handle = await files.openFile(file, 'r');
   try {
     const digest = createHash('sha256');
@@ -13,7 +22,7 @@ export async function digestOf(file: string): Promise<{ sha256: string; bytes: n
     let next = handle.read<Buffer>(Buffer.allocUnsafe(CHUNK), 0, CHUNK, 0);
     for (let bytes = 0; ; ) {
       const { bytesRead, buffer } = await next;
-      if (bytesRead === 0) return { sha256: digest.digest('hex'), bytes };
+      if (bytesRead === 0 && !(await mayHaveGrown())) return { sha256: digest.digest('hex'), bytes };
       bytes += bytesRead;
       // Another thread reads the next part meanwhile.
       next = handle.read(spare, 0, CHUNK, bytes);
@@ -32,15 +41,36 @@ export async function syncAndDigest(file: string): ReturnType<typeof digestOf> {
 }
 
 /**
- * Have the disk take a file while it is written: the kernel would wait, and leave it all to the last sync.
+ * {@link syncAndDigest} of a file that is being written. The disk takes it meanwhile: the kernel would wait, and leave
+ * it all to the last sync.
  *
- * @throws what the writing throws, else OperatorError `file.unwritable`, `disk.full`; never before the writing has ended
+ * @param appends the writer never goes back, so the digest follows it
+ * @throws what the writing throws, else like {@link syncAndDigest}; never before the writing has ended
  */
-export async function syncDuring(file: string, writing: Promise<void>): Promise<void> {
+export async function syncAndDigestDuring(
+  file: string,
+  writing: Promise<void>,
+  appends = false,
+): ReturnType<typeof digestOf> {
   const ended = Promise.allSettled([writing]);
+  const endsWithin = async (ms: number) => Boolean(await Promise.race([ended, clock.pause(ms)]));
+  const synced = async () => {
+    while (!(await endsWithin(SYNC_MS))) if (await files.exists(file)) await sync(file);
+    await writing;
+    await sync(file);
+  };
+  const digested = async () => {
+    let hasEnded = false;
+    while (!hasEnded && !(appends && (await files.exists(file)))) hasEnded = await endsWithin(GROWTH_MS);
+    if (hasEnded) await writing;
+    return await digestOf(file, async () => {
+      if (hasEnded) return false;
+      hasEnded = await endsWithin(GROWTH_MS);
+      return true;
+    });
+  };
   try {
-    while (!(await Promise.race([ended, clock.pause(SYNC_MS)])))
-      if (await files.exists(file)) await sync(file);
+    return (await Promise.all([digested(), synced()]))[0];
   } finally {
     await writing;
   }

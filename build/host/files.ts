@@ -137,7 +137,7 @@ export async function listFolder(folder: string): Promise<string[]> {
 /** Open for reading or writing by position. @throws OperatorError */
 export async function openFile(
   file: string,
-  flags: 'r' | 'r+' | 'w' | 'wx',
+  flags: 'r' | 'r+' | 'w' | 'wx' | 'ax',
   mode = 0o644,
 ): Promise<fs.FileHandle> {
   try {

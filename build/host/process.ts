@@ -13,6 +13,8 @@ export interface RunOptions {
    * `closed` resolves when the program takes no more: for one that is to have an open input as long as it runs.
    */
   readonly feed?: (write: Write, closed: Promise<void>) => Promise<void>;
+  /** The descriptor of an open file that takes its standard output. */
+  readonly output?: number;
   /** Ends the program: SIGTERM, and SIGKILL ten seconds later. */
   readonly signal?: AbortSignal | undefined;
   /** For a program that leaves nothing behind however it ends: SIGKILL at once to it and all that it started. */
@@ -75,7 +77,8 @@ export async function tryRun(argv: readonly string[], options: RunOptions = {}):
       : (options.input ?? options.feed) === undefined
         ? 'ignore'
         : 'pipe',
-    stdout: options.interactive ? 'inherit' : 'pipe',
+    // execa takes any descriptor; its types know only the first few.
+    stdout: options.interactive ? 'inherit' : ((options.output as 1 | undefined) ?? 'pipe'),
     stderr: options.interactive ? 'inherit' : 'pipe',
     stripFinalNewline: false,
     forceKillAfterDelay: 10_000,

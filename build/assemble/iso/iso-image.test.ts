@@ -75,7 +75,6 @@ test('the label of a disc is readable everywhere', () => {
 
 test('the arguments for xorriso match the golden', async () => {
   const argv = isoArgv({
-    file: 'x.iso',
     label: 'CLUSTEROS_90BFA3',
     disk: 'ac6198d8-b0dc-8d94-b197-dc8bed90bfa3',
     epoch: EPOCH,

@@ -22,6 +22,8 @@ export async function assembleIso(file: string, options: AssembleOptions): Promi
   const { epoch, workFolder, signal } = options;
   const { disk } = discIdentifiers(options);
   const tree = path.join(workFolder, 'disc');
+  // xorriso cannot go back in it, so its digest may be taken while it grows.
+  const output = await files.openFile(file, 'ax');
   try {
     const [squashfs, { placed, hybrid, esp }] = await bothOrNeither(
       signal,
@@ -32,7 +34,6 @@ export async function assembleIso(file: string, options: AssembleOptions): Promi
     const all = [{ path: 'live/system.squashfs', source: squashfs }, ...placed];
     await run(
       isoArgv({
-        file,
         label: discLabel(disk),
         disk,
         epoch,
@@ -40,9 +41,10 @@ export async function assembleIso(file: string, options: AssembleOptions): Promi
         esp: esp.source,
         placed: all,
       }),
-      { signal, env: { SOURCE_DATE_EPOCH: String(epoch) } },
+      { signal, output: output.fd, env: { SOURCE_DATE_EPOCH: String(epoch) } },
     );
   } finally {
+    await output.close();
     await files.remove(tree);
   }
 }
@@ -94,7 +96,6 @@ export function discLabel(uuid: string): string {
 }
 
 interface IsoInput {
-  readonly file: string;
   readonly label: string;
   readonly disk: string;
   readonly epoch: number;
@@ -104,22 +105,10 @@ interface IsoInput {
 }
 
 /** Pure: a golden holds it. */
-export function isoArgv({ file, label, disk, epoch, hybrid, esp, placed }: IsoInput): string[] {
+export function isoArgv({ label, disk, epoch, hybrid, esp, placed }: IsoInput): string[] {
   const date = new Date(epoch * 1000).toISOString().replace(/[-:T]/g, '').slice(0, 14);
   return [
-    ...[
-      'xorriso',
-      '-as',
-      'mkisofs',
-      '-quiet',
-      '-o',
-      file,
-      '-volid',
-      label,
-      '-iso-level',
-      '3',
-      '-rational-rock',
-    ],
+    ...['xorriso', '-as', 'mkisofs', '-quiet', '-volid', label, '-iso-level', '3', '-rational-rock'],
     ...[`--modification-date=${date}00`, '--set_all_file_dates', `${date}00`, '--gpt_disk_guid', disk],
     // BIOS: from a disc by El Torito, from a stick by the code in its first sector, which knows where cd.img is.
     ...['--grub2-mbr', hybrid, '-partition_offset', '16', '--mbr-force-bootable'],

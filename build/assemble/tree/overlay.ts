@@ -24,8 +24,12 @@ export interface Overlay {
  * @returns a new tree; the given one is unchanged
  */
 export function applyOverlay(tree: Tree, overlay: Overlay, epoch: number): Tree {
-  const result: Tree = new Map(tree);
-  for (const path of overlay.removes) removeBelow(result, inTree(path));
+  const removed = overlay.removes.map((path) => `${inTree(path)}/`);
+  const result: Tree = new Map();
+  for (const [path, node] of tree) {
+    const asFolder = `${path}/`;
+    if (!removed.some((folder) => asFolder.startsWith(folder))) result.set(path, node);
+  }
   for (const unit of overlay.units) applyUnit(result, unit, epoch);
   for (const { path, target } of overlay.links) put(result, inTree(path), symlink(target, epoch), epoch);
   for (const { path, mode, text } of overlay.files) {
@@ -80,12 +84,6 @@ function noPlace(path: string, at: string, present: TreeNode): OperatorError {
         ? 'use the path that the link points to, under files: in the definition'
         : 'choose another path, under files: in the definition',
   });
-}
-
-function removeBelow(tree: Tree, path: string): void {
-  for (const known of [...tree.keys()]) {
-    if (known === path || known.startsWith(`${path}/`)) tree.delete(known);
-  }
 }
 
 function symlink(target: string, epoch: number): TreeNode {
