@@ -1,0 +1,55 @@
+/**
+ * `npm run bench:idle -- COMMIT`: what an idle agent costs, beside that of an earlier commit. The two clusters run at the
+ * same time, so that whatever else this machine does meets both.
+ */
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
+import { clock, run } from '../build/host.ts';
+import { formCluster, newKey } from '../test/cluster/forming.ts';
+import { createNamespaceCluster } from '../test/cluster/namespaces/cluster.ts';
+import { ROOT } from '../test/images.ts';
+import { table, verdict } from './figures.ts';
+import { idleUsage, medianOf } from './node-usage.ts';
+
+const [commit = 'HEAD'] = process.argv.slice(2);
+/** By then an agent has released the memory of its start. */
+const CALM_MS = 70_000;
+const IDLE_MS = 120_000;
+const RSS_MB = 75;
+
+await using made = new AsyncDisposableStack();
+const folder = made.use(mkdtempDisposableSync(path.join(tmpdir(), 'cos-idle-'))).path;
+const clone = path.join(folder, 'clone');
+await run(['git', 'clone', '--quiet', ROOT, clone]);
+await run(['git', 'checkout', '--quiet', commit], { cwd: clone });
+await run(['ln', '-s', path.join(ROOT, 'node_modules'), clone]);
+const [old, fresh] = [await clusterOf(clone, 'old'), await clusterOf(ROOT, 'new')];
+await clock.pause(CALM_MS);
+const usages = await Promise.all([idleUsage(old, IDLE_MS), idleUsage(fresh, IDLE_MS)]);
+const [before, now] = [medianOf(usages[0]), medianOf(usages[1])];
+const rows = [
+  ['an idle node of three', commit, 'now', 'aim'],
+  [
+    'RSS of the agent, MiB',
+    before.agentRssMiB.toFixed(1),
+    now.agentRssMiB.toFixed(1),
+    `${RSS_MB} MB: ${verdict(now.agentRssMiB * 2 ** 20 <= RSS_MB * 1e6)}`,
+  ],
+  [
+    'CPU of the agent, %',
+    before.agentCpu.toFixed(2),
+    now.agentCpu.toFixed(2),
+    `no more: ${verdict(now.agentCpu <= before.agentCpu)}`,
+  ],
+];
+process.stdout.write(table(rows));
+
+async function clusterOf(sources: string, name: string) {
+  const program = path.join(folder, name, 'node-agent');
+  await run([process.execPath, 'build/main.ts', 'agent', '--output', program], { cwd: sources });
+  const cluster = await createNamespaceCluster({ hosts: 3, seed: { key: newKey() }, program });
+  made.defer(() => cluster.dispose());
+  await formCluster(cluster.machines);
+  return cluster.machines;
+}
