@@ -82,9 +82,6 @@ exec mariadbd --no-defaults --datadir="$data" --socket=/run/mysqld/mysqld.sock -
       text: `[Unit]
 Description=Cluster-OS accounting database of SLURM (MariaDB)
 Documentation=man:mariadbd(8)
-# The lease is the agent's: without it the role ends, at once.
-BindsTo=node-agent.service
-After=node-agent.service
 StartLimitIntervalSec=0
 
 [Service]
@@ -114,8 +111,8 @@ RestrictAddressFamilies=AF_UNIX
       text: `[Unit]
 Description=Cluster-OS job accounting (slurmdbd)
 Documentation=man:slurmdbd(8)
-BindsTo=node-agent.service clusteros-role-slurm-database.service
-After=node-agent.service clusteros-role-slurm-database.service
+BindsTo=clusteros-role-slurm-database.service
+After=clusteros-role-slurm-database.service
 StartLimitIntervalSec=0
 
 [Service]

@@ -1,3 +1,4 @@
+import { RESTART_SIGNAL } from '../agent/roles/handover.ts';
 import type { Layer } from './layer.ts';
 
 /** Where the build puts the agent's single file. */
@@ -25,6 +26,9 @@ StartLimitIntervalSec=0
 Type=notify
 NotifyAccess=main
 ExecStart=${AGENT_PATH} start
+# Roles run on through a restart, and a stop gives them back. After a crash they end at once: nobody copies their state.
+RestartKillSignal=${RESTART_SIGNAL}
+ExecStopPost=-/bin/sh -c '[ "$$SERVICE_RESULT" = success ] || exec systemctl stop --no-block "clusteros-role-*"'
 Restart=on-failure
 RestartPreventExitStatus=2 7
 RestartSec=2

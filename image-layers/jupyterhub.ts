@@ -22,9 +22,6 @@ export const jupyterhub: Layer = {
       text: `[Unit]
 Description=Cluster-OS notebooks (JupyterHub)
 Documentation=https://jupyterhub.readthedocs.io
-# The lease is the agent's: without it the role ends, at once. Notebooks are jobs, and go on.
-BindsTo=node-agent.service
-After=node-agent.service
 StartLimitIntervalSec=0
 
 [Service]

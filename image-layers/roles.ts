@@ -6,20 +6,58 @@ import { SANDBOX } from './sandbox.ts';
 /** The time that a node gets to shut down: it waits for its jobs first, and systemd then gives its units 90 s. */
 export const STOP_SECONDS = DEFAULT_SETTINGS.shutdown.wait + 90;
 
-/** What moves from node to node with its lease. None of it outlives the agent that holds the lease. */
+/**
+ * `await-lease FILE` exits when the lease in the file is over, or cannot be read. It starts no process while it waits, and
+ * looks once a second, since timers do not count the sleep of a machine.
+ */
+const AWAIT_LEASE = `#!/bin/bash
+exec 3<> <(:)
+while read -r uptime _ </proc/uptime && read -r lease <"$1" && [[ $lease =~ '"endsMs":'([0-9]+) ]]; do
+  left=$((BASH_REMATCH[1] - 10#\${uptime/./}0))
+  ((left > 0)) || break
+  printf -v seconds 0.%03d $((left < 999 ? left : 999))
+  read -r -t "$seconds" -u 3
+done
+`;
+
+/** What moves from node to node with its lease. None of it outlives that lease. */
 export const roles: Layer = {
   name: 'roles',
   summary: 'the status page on the service address',
   packages: {},
   files: [
+    { path: '/usr/lib/clusteros/await-lease', mode: 0o755, text: AWAIT_LEASE },
+    {
+      path: '/etc/systemd/system/clusteros-lease@.service',
+      mode: 0o644,
+      text: `[Unit]
+Description=Cluster-OS lease of %i
+# The fence of a role whose agent does not come back from a restart: its program knows nothing of leases.
+DefaultDependencies=no
+StopWhenUnneeded=yes
+StartLimitIntervalSec=0
+CollectMode=inactive-or-failed
+
+[Service]
+ExecStart=/bin/sh -c '. "/run/clusteros/units/$\${0#clusteros-}.env"; /usr/lib/clusteros/await-lease "$$LEASE_FILE"; exec systemctl kill --signal=KILL "$$0"' %i
+Slice=system.slice
+CPUWeight=500
+OOMScoreAdjust=-800
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+RestrictAddressFamilies=AF_UNIX
+`,
+    },
+    {
+      path: '/etc/systemd/system/clusteros-role-.service.d/40-clusteros-lease.conf',
+      mode: 0o644,
+      text: '[Unit]\nBindsTo=clusteros-lease@%N.service\nAfter=clusteros-lease@%N.service node-agent.service\n',
+    },
     {
       path: '/etc/systemd/system/clusteros-role-page.service',
       mode: 0o644,
       text: `[Unit]
 Description=Cluster-OS status page
-# The lease is the agent's: without it the role ends, at once.
-BindsTo=node-agent.service
-After=node-agent.service
 StartLimitIntervalSec=0
 
 [Service]

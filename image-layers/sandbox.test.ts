@@ -71,5 +71,4 @@ test('the status page has one capability, and access only to the leases and the 
     '/run/clusteros/roles',
     '/run/clusteros/readonly/status.sock',
   ]);
-  assert.match(page, /^BindsTo=node-agent\.service$/m);
 });

@@ -81,9 +81,6 @@ LimitSTACK=infinity
       text: `[Unit]
 Description=Cluster-OS job queue (slurmctld)
 Documentation=man:slurmctld(8)
-# The lease is the agent's: without it the role ends, at once.
-BindsTo=node-agent.service
-After=node-agent.service
 StartLimitIntervalSec=0
 
 [Service]

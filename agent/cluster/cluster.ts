@@ -39,6 +39,7 @@ import { createReplicas } from '../replica/replicas.ts';
 import { askNodes } from '../roles/ask-nodes.ts';
 import { createRoles } from '../roles/controller.ts';
 import { createGuard } from '../roles/guard.ts';
+import { RESTART_SIGNAL } from '../roles/handover.ts';
 import type { ServiceManager } from '../systemd.ts';
 import { createClocks } from '../timers/clocks.ts';
 import { createTimers } from '../timers/controller.ts';
@@ -154,6 +155,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     view: store,
     ask,
     isDraining: (): boolean => every.isDraining(),
+    isRestarting: () => stop.reason === RESTART_SIGNAL,
     roles: installed(ROLES),
   });
   const accounts = createAccounts(paths, SESSIONS);

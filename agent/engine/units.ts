@@ -31,7 +31,7 @@ export interface UnitSpec {
   readonly environment?: Readonly<Record<string, string>>;
   /** Restart when this changes: a digest of the configuration files. */
   readonly configDigest: string;
-  /** It must not outlive the agent: BindsTo= under systemd, PR_SET_PDEATHSIG elsewhere. */
+  /** It must not outlive an agent that dies: PR_SET_PDEATHSIG. Under systemd, see image-layers/roles.ts. */
   readonly boundToAgent?: boolean;
 }
 

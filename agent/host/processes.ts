@@ -61,10 +61,10 @@ export function endNow(code: number): never {
   process.exit(code);
 }
 
-/** Aborts on SIGTERM, SIGINT or SIGHUP. A second signal ends the process, should an orderly stop hang. */
+/** Aborts on SIGTERM, SIGINT, SIGHUP or SIGUSR2. A second signal ends the process, should an orderly stop hang. */
 export function stopSignal(): AbortSignal {
   const controller = new AbortController();
-  for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
+  for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'] as const) {
     process.once(name, () => controller.abort(name));
   }
   return controller.signal;

@@ -1,6 +1,6 @@
 import { AgentError, isExpected } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
-import { type Time, textOf, withDeadline } from '../roles/deadline.ts';
+import { settled, type Time, textOf, withDeadline } from '../roles/deadline.ts';
 import { createBell } from './bell.ts';
 import { createCommits } from './commits.ts';
 import { type CopyState, holds } from './copies.ts';
@@ -54,6 +54,13 @@ export interface Holder {
    * @returns whether it was committed in time
    */
   finish(clean: boolean, deadlineMs: number): Promise<boolean>;
+  /**
+   * End between two generations, while the units go on: the next holder has the same epoch, and must find no pack beyond
+   * the record.
+   *
+   * @returns false when that took too long; {@link finish} may follow
+   */
+  handOver(deadlineMs: number): Promise<boolean>;
   /** At once: after it settles, nothing new is written; writes under way may still arrive. */
   end(): Promise<void>;
 }
@@ -152,6 +159,12 @@ export function startHolder(deps: HolderDeps): Holder {
         stop.abort();
         source.close();
       }
+    },
+    async handOver(deadlineMs) {
+      finishing = true;
+      bell.ring();
+      const hasEnded = await settled(withDeadline(running, deadlineMs, time));
+      return hasEnded && !signal.aborted && commits.record.at === line.last;
     },
     async end() {
       stop.abort();

@@ -82,12 +82,12 @@ function createKeeper(
   };
 
   return {
-    async restore(fence, signal) {
+    async restore(fence, signal, isInUse) {
       await needRoom(paths.state);
       const epoch = epochFrom(fence, recoveriesIn(get));
       const store = await storeOf(role.name);
       const begin = await restore({
-        ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal },
+        ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal, isInUse },
         folder: roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) }),
         connect: connect(epoch),
         others: eligible,
@@ -124,6 +124,7 @@ function createKeeper(
       if (!isKept) log.warning('the last changes of a role were not kept', { role: role.name });
       if (holder === ending) holder = undefined;
     },
+    handOver: async (deadlineMs) => (await holder?.handOver(deadlineMs)) ?? false,
     end() {
       void holder?.end();
       [holder, begun] = [undefined, undefined];

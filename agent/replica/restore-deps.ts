@@ -31,4 +31,6 @@ export interface RestoreDeps {
   readonly nameOf: (id: string) => string;
   readonly log: Pick<Log, 'info' | 'warning'>;
   readonly signal: AbortSignal;
+  /** Programs work in the folder. */
+  readonly isInUse?: boolean | undefined;
 }

@@ -39,7 +39,7 @@ export async function restore(deps: RestoreDeps): Promise<Begin> {
   }
   // For a record from an old snapshot, the later holders of the role are unknown.
   const isOurs = !isRecovered(record.epoch, epoch) && (await folder.lastHeld()) === record.epoch;
-  const keeps = isOurs && !record.older;
+  const keeps = deps.isInUse === true || (isOurs && !record.older);
   const found: Awaited<ReturnType<typeof fetchState>> = keeps
     ? { ...record, tree: await treeOfKept(store, record) }
     : await fetchState(deps, record);
@@ -51,7 +51,11 @@ export async function restore(deps: RestoreDeps): Promise<Begin> {
   const copies = store.has(found.at) ? joinCopies(record.copies, [me]) : record.copies;
   const seen = await claim({ at, digest, takenAt, generation, facts, epoch, clean: false, copies }, mod);
   deps.log.info('the state of a role is here', { role, generation, takenAt, kept: keeps });
-  return { restored: { kind: clean ? 'clean' : 'crash', takenAt, generation, facts, reason }, tree, seen };
+  return {
+    restored: { kind: clean || deps.isInUse ? 'clean' : 'crash', takenAt, generation, facts, reason },
+    tree,
+    seen,
+  };
 }
 
 function nothing(epoch: string, before: CommitRecord | undefined): CommitRecord {

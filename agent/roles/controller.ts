@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Controller, Outcome, View } from '../engine/controller.ts';
-import type { RoleState } from '../engine/resources.ts';
+import type { Resources, RoleState } from '../engine/resources.ts';
 import type { Units } from '../engine/units.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { boottime, clock } from '../host.ts';
@@ -13,6 +13,7 @@ import { createAnswers } from './answers.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { createEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
+import { type Handover, leaveHandover, takeHandover } from './handover.ts';
 import type { ServiceAddresses } from './role-lease.ts';
 import { createRoleWatch, type RoleWatch } from './role-watch.ts';
 import type { StateKeepers } from './state-keeper.ts';
@@ -35,6 +36,8 @@ interface RolesDeps {
   readonly ask: RoleContext['ask'];
   /** The machine is about to shut down: systemd would start no unit of a role. */
   readonly isDraining?: () => boolean;
+  /** The agent is stopping, and will be started again at once. */
+  readonly isRestarting?: () => boolean;
   readonly roles?: readonly Role[];
   readonly time?: Time;
 }
@@ -49,7 +52,7 @@ interface RolesController extends Controller {
   isIn(cluster: string | undefined): boolean;
 }
 
-/** systemd ends the agent and all that is bound to it 20 s after it asked: see `image-layers/agent.ts`. */
+/** systemd ends the agent and its roles 20 s after it asked: see `image-layers/agent.ts`. */
 const CLOSE_MS = 15_000;
 const REPLICA_MS = 2_000;
 const REAL_TIME: Time = { nowMs: boottime.sinceBootMs, pause: clock.pause };
@@ -64,7 +67,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   let resigned: Obstacle | undefined;
   /** UUID of the cluster in which the roles were taken. */
   let heldIn: string | undefined;
-  let clean = false;
+  const former = createFormerRun(deps, roles, time);
   let slack = 1;
   const ages = createAges<RoleState>(({ role }) => role);
   let nudge = () => {};
@@ -90,7 +93,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   const resignAll = async (reason: string): Promise<void> => {
     resigned = { reason, endedBy: RESIGNED_ENDED_BY };
     const longestMs = Math.max(5_000, ...roles.map(({ stopMs }) => stopMs ?? 0)) * slack + 3_000;
-    const all = Promise.all((seats ?? []).map((seat) => seat.tenure.resign(reason)));
+    const all = Promise.all([former.abandon(), ...(seats ?? []).map((seat) => seat.tenure.resign(reason))]);
     await settled(withDeadline(all, longestMs, time));
   };
 
@@ -100,8 +103,7 @@ export function createRoles(deps: RolesDeps): RolesController {
     outputs: ['roles'],
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
-      if (!clean) await cleanUp(deps, roles, time);
-      clean = true;
+      await former.cleanUp();
       const { uuid } = view.get('consensus')?.genesis ?? {};
       if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
       const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
@@ -122,6 +124,7 @@ export function createRoles(deps: RolesDeps): RolesController {
           log,
         );
       }
+      if (world.may === true && seats !== undefined) await former.resume(seats, uuid);
       const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
       const results = (seats ?? []).map((seat) =>
         seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
@@ -129,38 +132,90 @@ export function createRoles(deps: RolesDeps): RolesController {
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
       }
-      const states = roles.map((role, index) =>
-        stateOf(role, world, results[index]?.state, keeperOf(role)?.state()),
-      );
-      const kept = roles.flatMap((role) => keeperOf(role)?.conditions() ?? []);
-      const told = roles.flatMap((role, index) =>
-        results[index]?.state.state === 'holding' ? (role.conditions?.() ?? []) : [],
-      );
-      // The numbers of a state change all the time.
-      const longestMs = states.some(({ replica }) => replica !== undefined) ? REPLICA_MS : 30_000;
-      const next = Math.min(...results.map(({ againMs }) => againMs), longestMs);
-      return {
-        outputs: { roles: ages(states, clock.monotonicMs()) },
-        conditions: [...results.flatMap(({ conditions }) => conditions), ...kept, ...told],
-        againMs: next,
-      };
+      return outcomeOf(roles, world, results, deps.states, (states) => ages(states, clock.monotonicMs()));
     },
     resignAll,
     isIn: (cluster) => cluster === heldIn,
     close: async () => {
-      await settled(withDeadline(resignAll('the agent is stopping'), CLOSE_MS, time));
+      const cluster = resigned === undefined && deps.isRestarting?.() ? heldIn : undefined;
+      const ending = seats && cluster ? handOver(seats, cluster, deps.paths) : resignAll(STOPS);
+      await settled(withDeadline(ending, CLOSE_MS, time));
       stop.abort();
       if (following !== undefined) await settled(withDeadline(following, 2_000, time));
     },
   };
 }
 
-/** Clean up after a killed agent first, since the role may be elsewhere by now. */
-async function cleanUp(deps: RolesDeps, roles: readonly Role[], time: Time): Promise<void> {
-  await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
-  for (const role of roles) {
-    await createEffects({ ...deps, role, address: undefined, time }).stop(0);
-  }
+/** Roles that cannot go on through the restart are given back. */
+async function handOver(seats: readonly RoleWatch[], cluster: string, paths: Paths): Promise<void> {
+  const tenures: Handover['tenures'] = {};
+  const leave = async ({ role, tenure }: RoleWatch) => {
+    const left = await tenure.handOver();
+    if (left === undefined) await tenure.resign(STOPS);
+    else tenures[role.name] = left;
+  };
+  await Promise.all(seats.map(leave));
+  if (Object.keys(tenures).length > 0) await leaveHandover(paths, { cluster, tenures });
+}
+
+/** What the last run of the agent left of its roles. */
+function createFormerRun(deps: RolesDeps, roles: readonly Role[], time: Time) {
+  let handover: Handover | undefined;
+  let isClean = false;
+  const stopAll = async () => {
+    await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
+    for (const role of roles) {
+      await createEffects({ ...deps, role, address: undefined, time }).stop(0);
+    }
+  };
+  const abandon = async () => {
+    if (handover === undefined) return;
+    handover = undefined;
+    await stopAll();
+  };
+  return {
+    abandon,
+    /** First of all: the roles of a killed agent may be elsewhere by now. */
+    async cleanUp() {
+      if (isClean) return;
+      handover = await takeHandover(deps.paths);
+      if (handover === undefined) await stopAll();
+      isClean = true;
+    },
+    async resume(seats: readonly RoleWatch[], cluster: string | undefined) {
+      if (handover?.cluster !== cluster) return await abandon();
+      for (const { role, tenure } of seats) {
+        const left = handover?.tenures[role.name];
+        if (left === undefined) continue;
+        deps.log.info('role resumed after a restart', { role: role.name, fence: left.fence });
+        tenure.resume(left);
+      }
+      handover = undefined;
+    },
+  };
+}
+
+function outcomeOf(
+  roles: readonly Role[],
+  world: World,
+  results: readonly ReturnType<RoleWatch['decide']>[],
+  keepers: StateKeepers | undefined,
+  withAges: (states: readonly RoleState[]) => Resources['roles'],
+): Outcome {
+  const states = roles.map((role, index) =>
+    stateOf(role, world, results[index]?.state, keepers?.keeperOf(role)?.state()),
+  );
+  const kept = roles.flatMap((role) => keepers?.keeperOf(role)?.conditions() ?? []);
+  const told = roles.flatMap((role, index) =>
+    results[index]?.state.state === 'holding' ? (role.conditions?.() ?? []) : [],
+  );
+  // The numbers of a state change all the time.
+  const longestMs = states.some(({ replica }) => replica !== undefined) ? REPLICA_MS : 30_000;
+  return {
+    outputs: { roles: withAges(states) },
+    conditions: [...results.flatMap(({ conditions }) => conditions), ...kept, ...told],
+    againMs: Math.min(...results.map(({ againMs }) => againMs), longestMs),
+  };
 }
 
 /** What this node decided, with the holder from the registry or, on the holder, the state of the copies. */
@@ -177,6 +232,7 @@ function stateOf(
   return replica === undefined ? own : { ...own, replica };
 }
 
+const STOPS = 'the agent is stopping';
 const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'its next boot' };
 const OTHER_CLUSTER: Obstacle = {
   reason: 'this node is ending the roles of its former cluster',

@@ -23,6 +23,7 @@ function station(
     begin: () => void done.push('keep'),
     health: async () => true,
     finish: async (clean) => void done.push(clean ? 'last, clean' : 'last'),
+    handOver: async () => true,
     end: () => void done.push('end'),
     state: () => undefined,
     conditions: () => [],

@@ -64,24 +64,6 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
   });
   const programs = createRoleUnits({ role, units, context, mayStart: () => mayStart() });
 
-  const stopAtOnce = async (leftMs: () => number): Promise<void> => {
-    keeper?.end();
-    await Promise.all([lease.releaseAddress(), programs.stopAtOnce(leftMs)]);
-  };
-
-  /** The address is removed last, so that answers still get out. */
-  const stopInOrder = async (leftMs: () => number): Promise<void> => {
-    if (keeper === undefined) await programs.stopInOrder(leftMs);
-    else {
-      const reserveMs = leftMs() * KEEP_SHARE;
-      const isClean = await programs.stopClean(() => Math.max(0, leftMs() - reserveMs));
-      // Before others may take the role: the address and the key go after it.
-      await keeper.finish(isClean, leftMs() * 0.8);
-      keeper.end();
-    }
-    await lease.releaseAddress();
-  };
-
   return {
     async start(right, signal) {
       const may = () => !signal.aborted && right.mayAct();
@@ -95,7 +77,8 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
       proceed();
       await lease.holdAddress();
       proceed();
-      restored = (await keeper?.restore(right.fence, signal)) ?? NOTHING_KEPT;
+      if (right.isResumed && !(await programs.areRunning())) throw new AgentError(EXITED);
+      restored = (await keeper?.restore(right.fence, signal, right.isResumed)) ?? NOTHING_KEPT;
       proceed();
       await role.prepare?.(context(), signal);
       proceed();
@@ -110,13 +93,17 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
       const { restarting } = programs;
       const untilMs = time.nowMs() + deadlineMs;
       const leftMs = () => Math.max(0, untilMs - time.nowMs());
-      await (deadlineMs <= URGENT_MS ? stopAtOnce(leftMs) : stopInOrder(leftMs));
+      await (deadlineMs <= URGENT_MS ? stopAtOnce : stopInOrder)({ keeper, lease, programs }, leftMs);
       if (restarting !== undefined) {
         await settled(restarting);
         await programs.stopAtOnce(() => 0);
       }
       await lease.removeFile();
       void guard?.end(role.name);
+    },
+    async handOver(deadlineMs) {
+      if (programs.restarting !== undefined || role.needsAgent?.()) return false;
+      return (await keeper?.handOver(deadlineMs)) ?? true;
     },
     lease: async (leaseMs) => guard?.begin(role.name, leaseMs),
     async health() {
@@ -125,6 +112,30 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
     },
     proven: lease.extend,
   };
+}
+
+interface Parts {
+  readonly keeper: StateKeeper | undefined;
+  readonly lease: ReturnType<typeof createRoleLease>;
+  readonly programs: ReturnType<typeof createRoleUnits>;
+}
+
+async function stopAtOnce({ keeper, lease, programs }: Parts, leftMs: () => number): Promise<void> {
+  keeper?.end();
+  await Promise.all([lease.releaseAddress(), programs.stopAtOnce(leftMs)]);
+}
+
+/** The address is removed last, so that answers still get out. */
+async function stopInOrder({ keeper, lease, programs }: Parts, leftMs: () => number): Promise<void> {
+  if (keeper === undefined) await programs.stopInOrder(leftMs);
+  else {
+    const reserveMs = leftMs() * KEEP_SHARE;
+    const isClean = await programs.stopClean(() => Math.max(0, leftMs() - reserveMs));
+    // Before others may take the role: the address and the key go after it.
+    await keeper.finish(isClean, leftMs() * 0.8);
+    keeper.end();
+  }
+  await lease.releaseAddress();
 }
 
 /** Work while the units run, again after a failure, until the role ends: that aborts the signal. */
@@ -145,6 +156,11 @@ async function attend(
 }
 
 const LATE = { code: 'role.late', exit: 'refused', message: 'the lease ended during the start' } as const;
+const EXITED = {
+  code: 'role.exited',
+  exit: 'internal',
+  message: 'a program of the role exited while the agent restarted',
+} as const;
 const TEND_AGAIN_MS = 2_000;
 const NOTHING_KEPT: Restored = { kind: 'first', facts: {} };
 /** Of an orderly stop, for the last generation of a state. */

@@ -32,6 +32,11 @@ export interface Held {
   readonly ending?: Ending | undefined;
 }
 
+/** A tenure that goes on in the next run of the agent. */
+export interface Tenure extends Pick<Held, 'fence' | 'mod' | 'provenMs'> {
+  readonly leaseMs: number;
+}
+
 interface Health {
   readonly startedMs: number;
   readonly checkMs: number;
@@ -62,6 +67,8 @@ export type HoldEvent =
   | { readonly kind: 'take' }
   /** @property fence absent when the key was not created, as far as is known */
   | { readonly kind: 'taken'; readonly fence?: string | undefined; readonly sentMs: number }
+  | { readonly kind: 'handed-over' }
+  | ({ readonly kind: 'resume' } & Tenure)
   /** Of a beat. */
   | ({ readonly kind: 'answer'; readonly sentMs: number } & BeatAnswer)
   | { readonly kind: 'no-answer' }
@@ -89,7 +96,7 @@ export type HoldAction =
   | { readonly kind: 'prove'; readonly fence: string; readonly endsMs: number }
   /** Watch over the agent as closely as this lease needs. */
   | { readonly kind: 'guard'; readonly leaseMs: number }
-  | { readonly kind: 'start'; readonly fence: string; readonly leaseMs: number }
+  | { readonly kind: 'start'; readonly fence: string; readonly leaseMs: number; readonly isResumed?: true }
   | { readonly kind: 'check'; readonly limitMs: number }
   | { readonly kind: 'stop'; readonly why: Cause['why']; readonly deadlineMs: number }
   /** Remove the key. @property cause absent for one whose tenure never began */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timingOf } from './lease.ts';
 import type { HoldEvent } from './role-hold-state.ts';
-import { lookAgainMs, newHold, stepHold } from './role-hold-step.ts';
+import { lookAgainMs, newHold, steadyTenure, stepHold } from './role-hold-step.ts';
 
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 
@@ -20,6 +20,7 @@ function tenure() {
     beat: (nowMs: number, ageMs = 10) =>
       at(nowMs, { kind: 'answer', isWritten: true, mod: `at ${nowMs}`, sentMs: nowMs - ageMs }),
     state: () => it.state,
+    steady: () => steadyTenure(it),
     /** The lease that the last beat said. */
     toldMs: () => it.terms.toldMs,
     lookMs: (nowMs: number) => lookAgainMs(it, nowMs),
@@ -121,4 +122,33 @@ test('a shorter lease holds at once, and the key says it once all earlier promis
   }
   const shorterAt = 3_200 + 800 * (said.indexOf(4_000) + 1);
   assert.ok(shorterAt >= 2_010 + 9_000 && shorterAt < 2_010 + 9_800, `at ${shorterAt} ms`);
+});
+
+const LEFT = { fence: '7', mod: '7', provenMs: 0, leaseMs: 10_000 };
+
+test('only a role that works is handed over, and its key is left alone afterwards', () => {
+  const { at, hold, steady } = tenure();
+  hold();
+  assert.equal(steady(), undefined);
+  at(20, { kind: 'started' });
+  at(30, { kind: 'health', health: true });
+  assert.deepEqual(steady(), LEFT);
+  at(40, { kind: 'handed-over' });
+  assert.deepEqual(at(20_000, { kind: 'key', key: { ...KEY, createRevision: '7' }, isOurs: true }), []);
+});
+
+test('a resumed role beats at once, and has the lease of before the restart', () => {
+  const { at } = tenure();
+  at(0, { kind: 'pace', pace: { timing: timingOf(30), slack: 1 } });
+  assert.deepEqual(at(6_900, { kind: 'resume', ...LEFT }), [
+    { kind: 'prove', fence: '7', endsMs: 9_000 },
+    { kind: 'start', fence: '7', leaseMs: 10_000, isResumed: true },
+    { kind: 'beat', fence: '7', mod: '7' },
+  ]);
+});
+
+test('a role that is resumed too late stops within the rest of its lease', () => {
+  assert.deepEqual(tenure().at(7_000, { kind: 'resume', ...LEFT }), [
+    { kind: 'stop', why: 'late', deadlineMs: 2_000 },
+  ]);
 });

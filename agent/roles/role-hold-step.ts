@@ -1,5 +1,5 @@
-import { phaseOf } from './lease.ts';
-import type { Cause, Held, HoldAction, HoldEvent, HoldState, Limits } from './role-hold-state.ts';
+import { phaseOf, timingOf } from './lease.ts';
+import type { Cause, Held, HoldAction, HoldEvent, HoldState, Limits, Tenure } from './role-hold-state.ts';
 import { abide, announce, newTerms, type Pace } from './terms.ts';
 
 type Step = readonly [HoldState, ...HoldAction[]];
@@ -40,6 +40,13 @@ export function lookAgainMs({ held, terms }: HoldState, nowMs: number): number {
   return Math.min(nowMs + WATCH_MS, ...due.filter((ms) => typeof ms === 'number' && ms > nowMs).map(Number));
 }
 
+/** Undefined while the role starts, fails or stops, and while its lease changes. Pure. */
+export function steadyTenure({ held, terms }: HoldState): Tenure | undefined {
+  const { leaseMs } = terms.timing;
+  if (held?.health?.failures !== 0 || held.ending !== undefined || terms.toldMs !== leaseMs) return undefined;
+  return { fence: held.fence, mod: held.mod, provenMs: held.provenMs, leaseMs };
+}
+
 function asOther(it: HoldState, event: HoldEvent, nowMs: number): Step {
   const idle: HoldState = { ...it, state: 'idle' };
   switch (event.kind) {
@@ -49,6 +56,8 @@ function asOther(it: HoldState, event: HoldEvent, nowMs: number): Step {
       return [{ ...it, state: 'taking', terms: newTerms({ ...it.terms, timing: it.terms.wanted }) }];
     case 'taken':
       return event.fence === undefined ? [idle] : begin(it, event.fence, event.sentMs, nowMs);
+    case 'resume':
+      return resume(it, event, nowMs);
     case 'released':
       return [idle];
     case 'key': {
@@ -75,6 +84,20 @@ function begin(it: HoldState, fence: string, sentMs: number, nowMs: number): Ste
   return [next, { kind: 'prove', fence, endsMs }, { kind: 'start', fence, leaseMs: timing.leaseMs }];
 }
 
+/** The lease is that of the last beat before the restart. One that is over ends like any late tenure. */
+function resume(it: HoldState, { fence, mod, provenMs, leaseMs }: Tenure, nowMs: number): Step {
+  const timing = timingOf(leaseMs / 1000);
+  const terms = { ...newTerms({ timing, slack: it.terms.slack }), wanted: it.terms.wanted };
+  const held: Held = { fence, mod, provenMs, beat: nowMs, isBusy: false };
+  const next: Holding = { ...it, state: 'holding', terms, held };
+  if (!mayAct(next, nowMs)) return [next];
+  return [
+    but(next, { isBusy: true }),
+    { kind: 'prove', fence, endsMs: provenMs + timing.goneAfterMs },
+    { kind: 'start', fence, leaseMs, isResumed: true },
+  ];
+}
+
 function asHolder(it: Holding, event: HoldEvent, nowMs: number): Step {
   const { held, terms } = it;
   switch (event.kind) {
@@ -99,6 +122,9 @@ function asHolder(it: Holding, event: HoldEvent, nowMs: number): Step {
     }
     case 'health':
       return noteHealth(but(it, { isBusy: false }), event.health, nowMs);
+    case 'handed-over':
+      // Never idle again: the key would count as a leftover.
+      return [{ ...it, state: 'stopping', held: undefined }];
     case 'resign':
       return finish(it, { why: 'order', reason: event.reason, end: 'given-back' }, nowMs);
     case 'key':

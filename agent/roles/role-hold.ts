@@ -1,7 +1,7 @@
 import { isOutside, settled, textOf, withDeadline } from './deadline.ts';
 import type { SeenKey } from './lease.ts';
-import type { Cause, HoldAction, HoldEvent, HoldState, Limits } from './role-hold-state.ts';
-import { lookAgainMs, mayAct, newHold, stepHold } from './role-hold-step.ts';
+import type { Cause, HoldAction, HoldEvent, HoldState, Limits, Tenure } from './role-hold-state.ts';
+import { lookAgainMs, mayAct, newHold, steadyTenure, stepHold } from './role-hold-step.ts';
 import { createRoleKey, type RoleKey, type RoleKeyDeps } from './role-key.ts';
 import type { Pace } from './terms.ts';
 
@@ -9,6 +9,8 @@ interface Right {
   readonly fence: string;
   /** By which the holder abides at first. */
   readonly leaseMs: number;
+  /** Its units run already: the agent has restarted. */
+  readonly isResumed?: boolean | undefined;
   /** Asked before each step that changes something: a process that was suspended may wake in the middle. */
   mayAct(): boolean;
 }
@@ -18,6 +20,8 @@ export interface Effects {
   start(right: Right, signal: AbortSignal): Promise<void>;
   /** Everything of the role is gone when it settles, `deadlineMs` from now at the latest. May be called twice. */
   stop(deadlineMs: number): Promise<void>;
+  /** Before a restart of the agent. @returns whether the role can go on without it for a moment */
+  handOver?(deadlineMs: number): Promise<boolean>;
   health(): Promise<true | string>;
   /** The lease is another one from now on; settles when the agent is watched over as closely as it needs. */
   lease(leaseMs: number): Promise<void>;
@@ -33,6 +37,8 @@ interface HoldDeps extends RoleKeyDeps, Limits {
   readonly ended: (reason: string, how: Cause['end']) => void;
 }
 
+export type HandedOver = Tenure & Pick<RoleKey, 'since'>;
+
 export interface RoleHold {
   readonly state: HoldState['state'];
   readonly fence: string | undefined;
@@ -42,6 +48,9 @@ export interface RoleHold {
   adapt(pace: Pace): void;
   /** Stop in order, then give the key back. Settles when all is done; never throws. */
   resign(reason: string): Promise<void>;
+  /** Leave the role running for the next run of the agent. @returns undefined when it cannot be: resign then */
+  handOver(): Promise<HandedOver | undefined>;
+  resume(tenure: HandedOver): void;
   /** The key as a watch shows it: a later holder's ends this tenure at once, this node's own leftover is removed. */
   witness(key: SeenKey | undefined): void;
 }
@@ -102,6 +111,17 @@ export function createRoleHold(deps: HoldDeps): RoleHold {
       happen({ kind: 'resign', reason });
       if (it.state === 'stopping') await idle.promise;
     },
+    async handOver() {
+      const isReady = steadyTenure(it) && (await deps.effects.handOver?.(it.terms.timing.callMs));
+      const tenure = isReady ? steadyTenure(it) : undefined;
+      if (tenure !== undefined) happen({ kind: 'handed-over' });
+      return tenure && { ...tenure, since: key.since };
+    },
+    resume({ since, ...tenure }) {
+      key.since = since;
+      happen({ kind: 'resume', ...tenure });
+      void watchClock();
+    },
     witness: (seen) => {
       if (seen !== undefined) happen({ kind: 'key', key: seen, isOurs: key.isOurs(seen) });
     },
@@ -131,8 +151,8 @@ function createExecutor(
       case 'start':
         starting = new AbortController();
         try {
-          const { fence, leaseMs } = action;
-          const right = { fence, leaseMs, mayAct: () => mayAct(state(), time.nowMs()) };
+          const { fence, leaseMs, isResumed } = action;
+          const right = { fence, leaseMs, isResumed, mayAct: () => mayAct(state(), time.nowMs()) };
           await effects.start(right, starting.signal);
           return { kind: 'started' };
         } catch (error) {

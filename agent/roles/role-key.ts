@@ -28,6 +28,8 @@ export interface RoleKey {
    * @param mod revision of the last write that is known
    */
   beat(fence: string, mod: string): Promise<BeatAnswer>;
+  /** ISO 8601: when the tenure began. */
+  since: string;
   remove(fence: string): Promise<unknown>;
   /** Whether this run of the agent created it. */
   isOurs(key: SeenKey): boolean;
@@ -44,6 +46,12 @@ export function createRoleKey(deps: RoleKeyDeps, terms: () => Terms): RoleKey {
   const bounded = <T>(call: Promise<T>): Promise<T> => withDeadline(call, terms().timing.callMs, time);
   const txn = (what: Txn) => bounded(client.txn(what));
   return {
+    get since() {
+      return since;
+    },
+    set since(time) {
+      since = time;
+    },
     async create(silent) {
       if (silent !== undefined) {
         const compare = [{ key, target: 'mod', value: silent.modRevision }] as const;

@@ -38,7 +38,10 @@ export function createRoleLease({ file, address, addresses, failed }: RoleLeaseD
   /** One write at a time, of what is newest by then. */
   const write = () => {
     writing = writing
-      .then(() => files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644))
+      .then(async () => {
+        // An orderly stop has the rest of the lease.
+        if (endsMs > 0) await files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644);
+      })
       // Before the start there is no folder and no reader.
       .catch((error) => failed(error, 'file.', 'disk.full'));
     return writing;

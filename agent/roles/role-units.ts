@@ -15,6 +15,7 @@ interface RoleUnits {
   readonly restarting: Promise<void> | undefined;
   /** @returns whether all were started */
   start(): Promise<boolean>;
+  areRunning(): Promise<boolean>;
   /** @param leftMs until all must have stopped */
   stopInOrder(leftMs: () => number): Promise<void>;
   /** As `stopInOrder`. @returns whether each of them ran until then, and stopped in time */
@@ -33,7 +34,8 @@ export function createRoleUnits({ role, units, context, mayStart }: RoleUnitsDep
   const start = async (): Promise<boolean> => {
     for (const unit of role.units(context())) {
       if (!mayStart()) return false;
-      await units.start({ ...unit, boundToAgent: true });
+      const environment = { ...unit.environment, LEASE_FILE: context().leaseFile };
+      await units.start({ ...unit, environment, boundToAgent: true });
     }
     return true;
   };
@@ -53,6 +55,10 @@ export function createRoleUnits({ role, units, context, mayStart }: RoleUnitsDep
       return restarting;
     },
     start,
+    areRunning: async () =>
+      (await Promise.all(names().map((name) => units.observe(name)))).every(
+        ({ state }) => state === 'running',
+      ),
     stopInOrder,
     async stopClean(leftMs) {
       let isClean = true;

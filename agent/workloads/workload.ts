@@ -54,14 +54,16 @@ export interface Role extends Common {
   readonly state?: StateFolder;
   /** A workload that must run on a node before it takes the role. */
   readonly requires?: WorkloadName;
-  /** Before the units; asked again on each start. */
+  /** Before the units start; and while they run, after a restart of the agent. */
   prepare?(context: RoleContext, signal: AbortSignal): Promise<void>;
-  /** Started in this order, stopped in the reverse one. All of them are bound to the agent. */
+  /** Started in this order, stopped in the reverse one. All of them end with the lease. */
   units(context: RoleContext): readonly RoleUnit[];
   /**
    * Maintenance while the units run, until the role ends here, which aborts the signal. Called again after a failure.
    */
   tend?(context: RoleContext, signal: AbortSignal): Promise<void>;
+  /** It is in the middle of work that a restart of the agent would lose: it is given back then. */
+  needsAgent?(): boolean;
   /** Problems that do not stop the role, while it is held here. */
   conditions?(): readonly FoundCondition[];
   /** A reason why it does not work; three in a row and the role goes to another node. */
@@ -90,8 +92,8 @@ export interface StateFolder {
 /** What the folder of a role holds when its holder starts. */
 export interface Restored {
   /**
-   * `first`: no holder ever kept a state. `clean`: the last one stopped its units in order, and this is what they left.
-   * `crash`: this is what was committed last, and what came after it is lost.
+   * `first`: no holder ever kept a state. `clean`: the last one stopped its units in order, and this is what they left;
+   * or they have run through a restart of the agent. `crash`: this is what was committed last, and what came after it is lost.
    */
   readonly kind: 'first' | 'clean' | 'crash';
   /** ISO 8601, by the clock of the holder that took it. */

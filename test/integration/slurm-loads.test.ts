@@ -119,6 +119,52 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
     await eventuallyHolds('the jobs of the smaller side are listed', areListed, SOON);
   });
 
+  scenario(
+    'the controller runs on through a restart of its agent, and is copied again',
+    async (holder, on) => {
+      await shows(on, ['srun', 'hostname'], /node/);
+      const before = await controllerOn(holder);
+      const burst = submit(on, { prefix: 'through', count: 40, seconds: 0, pauseSeconds: 0.3 });
+      await holder.must(['systemctl', 'restart', 'node-agent']);
+      await shows(holder, ['journalctl', '--unit=node-agent'], /role resumed.*slurm-controller/);
+      const { accepted, refusals } = await burst;
+      assert.deepEqual(refusals, []);
+      await eachRanOnce(cluster.machines, accepted, on);
+      assert.equal(await controllerOn(holder), before);
+      const held = await sbatch(on, '--hold');
+      await holder.must(['systemctl', 'stop', 'node-agent']);
+      assert.equal(await controllerOn(holder), '0');
+      await shows(on, ['squeue', '--format=%i'], new RegExp(`^${held}$`, 'm'));
+      await on.must(['scancel', held]);
+      await holder.startAgent();
+    },
+  );
+
+  scenario(
+    'a controller whose agent does not come back is dead before the next one starts',
+    async (holder, on) => {
+      await shows(on, ['srun', 'hostname'], /node/);
+      const hangs = '/run/systemd/system/node-agent.service.d/hangs.conf';
+      await holder.writeFile(hangs, '[Service]\nExecStartPre=/bin/sleep 250\n');
+      await holder.must(['systemctl', 'daemon-reload']);
+      await holder.must(['systemctl', 'restart', '--no-block', 'node-agent']);
+      const others = cluster.machines.filter((machine) => machine !== holder);
+      const findNext = async () => {
+        for (const machine of others) if ((await controllerOn(machine)) !== '0') return machine;
+        throw new Error('none runs');
+      };
+      const next = await eventually('another controller runs', findNext, SOON);
+      assert.equal(await controllerOn(holder, 'Result'), 'signal');
+      // Containers share one clock.
+      const exited = Number(await controllerOn(holder, 'ExecMainExitTimestampMonotonic'));
+      assert.ok(exited < Number(await controllerOn(next, 'ExecMainStartTimestampMonotonic')));
+      await holder.must(['rm', hangs]);
+      await holder.must(['systemctl', 'daemon-reload']);
+      await holder.must(['systemctl', 'stop', 'node-agent']);
+      await holder.startAgent();
+    },
+  );
+
   scenario('the controller leaves a full disk, and each accepted job runs once', async (other, small) => {
     // A disk of its own, since containers share that of this machine.
     await small.must(['systemctl', 'stop', 'node-agent', 'clusteros-etcd', 'clusteros-serf']);
@@ -148,4 +194,11 @@ function shows(on: DockerMachine, argv: readonly string[], wanted: RegExp): Prom
     async () => assert.match(await on.must(argv), wanted),
     SOON,
   );
+}
+
+/** A property of slurmctld's unit; unless named, its process id, which is 0 when it does not run. */
+async function controllerOn(machine: DockerMachine, property = 'MainPID'): Promise<string> {
+  return (
+    await machine.must(['systemctl', 'show', '--value', `--property=${property}`, `clusteros-role-${ROLE}`])
+  ).trim();
 }

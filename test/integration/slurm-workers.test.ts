@@ -123,10 +123,13 @@ describe('machines with jobs', { skip: depth('what happens to machines that run 
 
   test('a machine takes jobs with an empty disk, with room on it again, and by a new name', (t) =>
     told(t, cluster, async () => {
+      const address = () => holder.must(['sinfo', '--noheader', `--nodes=${worker.name}`, '--format=%o']);
+      const before = await address();
       await worker.powerCut();
       await worker.wipe();
       await worker.powerOn();
       await takesJobs('with an empty disk');
+      assert.notEqual(await address(), before, 'its new identity has another mesh address');
 
       // A disk of its own, since containers share that of this machine. The agent sees what was mounted before it started.
       const ownDisk = [

@@ -1,3 +1,4 @@
+import { processes } from '../../host.ts';
 import type { Role } from '../workload.ts';
 import { askPage } from './health.ts';
 
@@ -24,7 +25,8 @@ export const page: Role = {
         ...['--socket', paths.statusSocket],
         ...['--lease', leaseFile],
       ],
-      configDigest: fence,
+      // It has the socket of this run of the agent.
+      configDigest: `${fence}.${processes.self().pid}`,
     },
   ],
   // An emulated machine with a lot to do takes more than the usual time to start a program of this size.

@@ -133,6 +133,7 @@ export function createSlurmController(): Role {
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);
       }
     },
+    needsAgent: () => crash !== undefined,
     keyChanges: pause.hear,
     conditions: configuration.conditions,
     health: async ({ address = '' }) => pause.isOn() || answers('slurmctld', address, PORTS.controller),

@@ -63,7 +63,7 @@ async function answersOf(machine: Machine, unit: string): Promise<string[]> {
   const text = await machine.readText(`/etc/systemd/system/clusteros-${unit}.service`);
   const probe = text
     .replace(/^(ExecStart)=.*$/m, `$1=/bin/sh ${PROGRAM}`)
-    .replaceAll(/^(Condition|EnvironmentFile|BindsTo|SuccessExitStatus).*\n/gm, '')
+    .replaceAll(/^(Condition|EnvironmentFile|SuccessExitStatus).*\n/gm, '')
     // What a role is given is there only where the role has been held.
     .replaceAll(/^BindReadOnlyPaths=.*$/gm, (line) => line.replaceAll(/(?<=[= ])\//g, '-/'))
     .replace(
