@@ -92,7 +92,9 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
   });
 
   scenario('two sides of a partition never both accept jobs, and none vanishes', async (holder, other) => {
-    await shows(holder, ['squeue'], /JOBID/);
+    // A controller that begins with a state without the holder's name refuses --exclude.
+    await shows(holder, ['srun', '--nodes=3', 'hostname'], /node/);
+    await clock.pause(SAVED_MS);
     const burst = { count: 60, seconds: 0, pauseSeconds: 0.3, options: [`--exclude=${holder.name}`] };
     await cluster.partition([[holder], cluster.machines.filter((machine) => machine !== holder)]);
     const alone = submit(holder, { prefix: 'alone', ...burst });
