@@ -3,7 +3,6 @@
  * same time, so that whatever else this machine does meets both.
  */
 import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { clock, run } from '../build/host.ts';
 import { formCluster, newKey } from '../test/cluster/forming.ts';
@@ -19,7 +18,8 @@ const IDLE_MS = 120_000;
 const RSS_MB = 75;
 
 await using made = new AsyncDisposableStack();
-const folder = made.use(mkdtempDisposableSync(path.join(tmpdir(), 'cos-idle-'))).path;
+// Each host has a /tmp of its own.
+const folder = made.use(mkdtempDisposableSync('/var/tmp/cos-idle-')).path;
 const clone = path.join(folder, 'clone');
 await run(['git', 'clone', '--quiet', ROOT, clone]);
 await run(['git', 'checkout', '--quiet', commit], { cwd: clone });

@@ -14,10 +14,11 @@ import { clock, run } from '../build/host.ts';
 import { sourceLines } from '../build/rootfs/mmdebstrap.ts';
 import { buildWithCli, ROOT } from '../test/images.ts';
 import { bootFigures } from './boot.ts';
-import { table } from './figures.ts';
+import { median, table } from './figures.ts';
 import { firstBoot } from './first-boot.ts';
 import { vmdb2Seconds } from './vmdb2.ts';
 
+const ROUNDS = 3;
 const folder = mkdtempSync(path.join(process.env.CLUSTEROS_BENCH_FOLDER ?? tmpdir(), 'cos-bench-'));
 /** The cache of the cold build. */
 const COLD = path.join(folder, 'cache');
@@ -37,14 +38,10 @@ async function bench(): Promise<void> {
 }
 
 async function buildRows(plan: Plan): Promise<string[][]> {
-  await run(['sync']);
-  const plain = await seconds('plain mmdebstrap to a folder', () => plainMmdebstrap(plan));
-  rmSync(path.join(folder, 'plain'), { recursive: true, force: true });
-  // Both find the archive files in their cache, and a disk that has nothing left to write.
-  await run(['mkdir', COLD]);
-  await run(['cp', '-r', path.join(cacheFolderOf(), 'debs'), path.join(COLD, 'debs')]);
-  await run(['sync']);
-  const cold = await seconds('clusteros-build image, cold, to qcow2', () => coldBuild());
+  const rounds = [];
+  // In turns: single runs differ by a tenth.
+  for (let round = 0; round < ROUNDS; round++) rounds.push(await plainAndCold(plan));
+  const [plain, cold] = [median(rounds.map((it) => it.plain)), median(rounds.map((it) => it.cold))];
   const more = await seconds('clusteros-build image, one more package', () => onePackageMore());
   const { bundle, image } = await rebuildFigures();
   const vmdb2 = await vmdb2Seconds(plan, folder);
@@ -58,6 +55,18 @@ async function buildRows(plan: Plan): Promise<string[][]> {
     ['bundling the agent alone', bundle.toFixed(1), '', ''],
     ['only the agent changed', image.toFixed(1), `+${(image - bundle).toFixed(1)} s`, '+5 s'],
   ];
+}
+
+/** Both find the archive files in their cache, and a disk that has nothing left to write. */
+async function plainAndCold(plan: Plan): Promise<{ plain: number; cold: number }> {
+  await run(['rm', '-rf', COLD, path.join(folder, 'cold')]);
+  await run(['mkdir', COLD]);
+  await run(['cp', '-r', path.join(cacheFolderOf(), 'debs'), path.join(COLD, 'debs')]);
+  await run(['sync']);
+  const plain = await seconds('plain mmdebstrap to a folder', () => plainMmdebstrap(plan));
+  rmSync(path.join(folder, 'plain'), { recursive: true, force: true });
+  await run(['sync']);
+  return { plain, cold: await seconds('clusteros-build image, cold, to qcow2', coldBuild) };
 }
 
 async function bootRows(image: string): Promise<string[][]> {

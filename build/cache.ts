@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import type { FileDigest } from './cache/file-digest.ts';
 import { isLeftover, ownerLives, ownOwner } from './cache/owner.ts';
 import { faultOf, RECORD_NAME, readRecord, seal } from './cache/record.ts';
 import { OperatorError } from './errors.ts';
@@ -37,9 +38,14 @@ export interface Cache {
    * Build an entry in a private work folder and put it in place. When another process was faster, its entry is
    * the one; when `build` fails, nothing stays.
    *
+   * @param build may note in `synced` the files that are on the disk already, which are not read again
    * @returns the folder of the entry
    */
-  store(kind: CacheKind, key: string, build: (workFolder: string) => Promise<void>): Promise<string>;
+  store(
+    kind: CacheKind,
+    key: string,
+    build: (workFolder: string, synced: Map<string, FileDigest>) => Promise<void>,
+  ): Promise<string>;
   list(): Promise<CacheEntry[]>;
   /** Remove entries, except those that a living process looked up. @returns those that were removed */
   prune(policy: PrunePolicy): Promise<CacheEntry[]>;
@@ -99,8 +105,9 @@ export async function openCache(
       const entry = folderOf(kind, key);
       const half = await files.makeWorkFolder(work, `${owner}.${kind}`);
       try {
-        await build(half);
-        await seal(half, clock.wallClock());
+        const synced = new Map<string, FileDigest>();
+        await build(half, synced);
+        await seal(half, clock.wallClock(), synced);
         await files.writeAtomic(path.join(work, useMarker(owner, kind, key)), '');
         await placeEntry(half, entry);
       } finally {

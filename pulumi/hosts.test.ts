@@ -23,7 +23,7 @@ test('the example makes hosts with a real SSH server and a real agent one cluste
   await runWell(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', at('id')]);
   const rig = await createRig(['lan']);
   t.after(() => rig.dispose());
-  const agent = path.join(installAgent(folder).bin, 'node-agent');
+  const agent = path.join((await installAgent(folder)).bin, 'node-agent');
   const names = ['one', 'two', 'three'].slice(0, HOSTS);
   const hosts = await Promise.all(names.map((name) => startHost(t, name, at('id.pub'))));
   await Promise.all(hosts.map((host, index) => startAgent(t, rig, { host, agent, number: index + 1 })));

@@ -45,7 +45,7 @@ export async function buildAgent(options: BuildAgentOptions): Promise<BuiltAgent
   const { arch, cache, signal, onProgress = () => {} } = options;
   onProgress('bundling the agent');
   const node = await nodeBinary(arch);
-  const { source, folders } = bundleSource(manifest.version);
+  const { source, folders } = await bundleSource(manifest.version);
   const components = await agentComponents(folders);
   const bundle = createHash('sha256').update(source).digest('hex');
   const key = keyOf({

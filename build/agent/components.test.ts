@@ -7,7 +7,7 @@ import { manifestOf } from '../trust/testing/folder.ts';
 import { agentComponents, licenceTexts, noticesText } from './components.ts';
 import { bundleSource } from './source.ts';
 
-const { folders } = bundleSource('0.0.0');
+const { folders } = await bundleSource('0.0.0');
 
 test('Node and every npm package in the agent are components with version, licence and purl', async () => {
   const components = await agentComponents(folders);

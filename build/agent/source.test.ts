@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bundleSource, withoutEnumeration } from './source.ts';
 
-test("the agent loads Node's modules without reading all of their exports", () => {
-  const text = Buffer.from(bundleSource('0.0.0').source).toString('latin1');
+test("the agent loads Node's modules without reading all of their exports", async () => {
+  const text = Buffer.from((await bundleSource('0.0.0')).source).toString('latin1');
   assert.doesNotMatch(text, /\bimport\b[^("'`;]{0,2000}from"node:/);
   assert.match(text, /const\{[\w$,:]*\bcreateHash\b[\w$,:]*\}=process\.getBuiltinModule\("node:crypto"\);/);
 });

@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { type BuildFailure, buildSync, formatMessagesSync } from 'esbuild';
+import { type BuildFailure, build, formatMessagesSync } from 'esbuild';
 import { OperatorError } from '../errors.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
@@ -11,14 +11,13 @@ interface Bundle {
 }
 
 /**
- * The agent's sources and libraries as one module. Synchronous on purpose: esbuild then leaves no service
- * process behind, and takes a third of a second.
+ * The agent's sources and libraries as one module.
  *
  * @throws OperatorError `agent.bundle` with the compiler's messages
  */
-export function bundleSource(version: string): Bundle {
+export async function bundleSource(version: string): Promise<Bundle> {
   try {
-    const { outputFiles, metafile } = buildSync({
+    const { outputFiles, metafile } = await build({
       entryPoints: ['agent/main.ts'],
       absWorkingDir: ROOT,
       bundle: true,

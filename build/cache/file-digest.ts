@@ -5,16 +5,18 @@ const CHUNK = 1024 * 1024;
 const SYNC_MS = 200;
 const GROWTH_MS = 50;
 
+export interface FileDigest {
+  readonly sha256: string;
+  readonly bytes: number;
+}
+
 /**
  * SHA-256 in hexadecimal, and the size.
  *
  * @param mayHaveGrown is asked at the end of the file
  * @throws OperatorError `file.unreadable`
  */
-export async function digestOf(
-  file: string,
-  mayHaveGrown = async () => false,
-): Promise<{ sha256: string; bytes: number }> {
+export async function digestOf(file: string, mayHaveGrown = async () => false): Promise<FileDigest> {
   const handle = await files.openFile(file, 'r');
   try {
     const digest = createHash('sha256');
@@ -35,7 +37,7 @@ export async function digestOf(
 }
 
 /** The same for a new file, which is synced to its disk meanwhile. @throws OperatorError `file.`, `disk.full` */
-export async function syncAndDigest(file: string): ReturnType<typeof digestOf> {
+export async function syncAndDigest(file: string): Promise<FileDigest> {
   const [digest] = await Promise.all([digestOf(file), sync(file)]);
   return digest;
 }
@@ -51,7 +53,7 @@ export async function syncAndDigestDuring(
   file: string,
   writing: Promise<void>,
   appends = false,
-): ReturnType<typeof digestOf> {
+): Promise<FileDigest> {
   const ended = Promise.allSettled([writing]);
   const endsWithin = async (ms: number) => Boolean(await Promise.race([ended, clock.pause(ms)]));
   const synced = async () => {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { z } from 'zod';
 import { files } from '../host.ts';
-import { syncAndDigest } from './file-digest.ts';
+import { type FileDigest, syncAndDigest } from './file-digest.ts';
 
 /** The file of an entry that is written last: an entry without it never was complete. */
 export const RECORD_NAME = 'entry.json';
@@ -25,9 +25,14 @@ const recordSchema = z.strictObject({
 type EntryRecord = z.infer<typeof recordSchema>;
 
 /** Read every file below a folder, bring it to the disk, and write the record beside them. */
-export async function seal(folder: string, created: Date): Promise<void> {
+export async function seal(
+  folder: string,
+  created: Date,
+  synced?: ReadonlyMap<string, FileDigest>,
+): Promise<void> {
   const record: EntryRecord = { format: 1, created: created.toISOString(), files: [] };
-  for (const name of await regularFiles(folder)) record.files.push(await describe(folder, name));
+  for (const name of await regularFiles(folder))
+    record.files.push(await describe(folder, name, synced?.get(name)));
   await files.writeAtomic(path.join(folder, RECORD_NAME), `${JSON.stringify(record, undefined, 1)}\n`);
 }
 
@@ -66,9 +71,13 @@ async function regularFiles(folder: string, inside = ''): Promise<string[]> {
   return found;
 }
 
-async function describe(folder: string, name: string): Promise<EntryRecord['files'][number]> {
+async function describe(
+  folder: string,
+  name: string,
+  known?: FileDigest,
+): Promise<EntryRecord['files'][number]> {
   const file = path.join(folder, name);
-  const { bytes, sha256 } = await syncAndDigest(file);
+  const { bytes, sha256 } = known ?? (await syncAndDigest(file));
   return { path: name, bytes, sha256, edges: await edgesOf(file, bytes) };
 }
 

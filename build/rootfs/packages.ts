@@ -3,7 +3,9 @@
  * cache as a tar file, and one on top of it for those that only the definition names. Everything after it works on that
  * file, without root.
  */
+
 import * as path from 'node:path';
+import { syncAndDigestDuring } from '../cache/file-digest.ts';
 import { sourceDigest } from '../cache/source-digest.ts';
 import { type Cache, keyOf } from '../cache.ts';
 import type { Plan } from '../definition/plan.ts';
@@ -41,9 +43,11 @@ export async function packagesTree(plan: Plan, options: PackagesOptions): Promis
     if (hit !== undefined) return { tar: path.join(hit, TAR), cached: true };
     const below = stage.below && (await tree(stage.below)).tar;
     const { packages } = stage;
-    const entry = await options.cache.store('packages', stage.key, (folder) =>
-      make({ plan, epoch, packages, below }, folder, options),
-    );
+    const entry = await options.cache.store('packages', stage.key, async (folder, synced) => {
+      const making = make({ plan, epoch, packages, below }, folder, options);
+      // mmdebstrap copies the output of tar into it.
+      synced.set(TAR, await syncAndDigestDuring(path.join(folder, TAR), making, true));
+    });
     return { tar: path.join(entry, TAR), cached: false };
   };
   const last = await stageOf(plan, archive);

@@ -24,8 +24,11 @@ export interface InstalledAgent {
  * @param edit changes the bundle: for what no node runs but a test
  * @throws OperatorError `agent.bundle`
  */
-export function installAgent(folder: string, edit = (source: string) => source): InstalledAgent {
-  bundle ??= bundleSource('0.0.0-test').source;
+export async function installAgent(
+  folder: string,
+  edit = (source: string) => source,
+): Promise<InstalledAgent> {
+  bundle ??= (await bundleSource('0.0.0-test')).source;
   const file = path.join(folder, 'agent.mjs');
   const bin = path.join(folder, 'bin');
   mkdirSync(bin, { recursive: true });

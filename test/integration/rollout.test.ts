@@ -154,7 +154,7 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
 
   await t.test('a running node takes a cluster key and settings, and refuses another key', async () => {
     machines(machine('one', one.port));
-    const program = path.join(installAgent(folder).bin, 'node-agent');
+    const program = path.join((await installAgent(folder)).bin, 'node-agent');
     // In a network of its own, where it hears nobody.
     const start =
       'ln -s "$1" /usr/local/bin/ && mkdir /run/clusteros && (setsid unshare --net "$1" start >/dev/null 2>&1 </dev/null &)';

@@ -70,7 +70,7 @@ export async function createNamespaceCluster(options: NamespaceOptions): Promise
   const rig = await createRig(networks, rigAddress);
   try {
     const agent =
-      program === undefined ? installAgent(rig.folder, edit) : installBuiltAgent(rig.folder, program);
+      program === undefined ? await installAgent(rig.folder, edit) : installBuiltAgent(rig.folder, program);
     const cluster = clusterIn(rig, networks[0] ?? 'lan', agent, usual);
     // add() takes its number before it first waits.
     const worker = async () => {
