@@ -1,13 +1,14 @@
 /** Three servers and one node for pods: how soon Kubernetes is whole again. */
+
 import assert from 'node:assert/strict';
+import { BALANCE_TABLE } from '../agent/workloads/k3s/config.ts';
 import { formCluster } from '../test/cluster/forming.ts';
-import { askApi } from '../test/cluster/k3s/ask.ts';
+import { askApi, askByAddress } from '../test/cluster/k3s/ask.ts';
 import { holderOf, roleIn } from '../test/cluster/leadership.ts';
 import type { HostMachine } from '../test/cluster/namespaces/machine.ts';
 import { msUntil, type Pair, removeK3s, SOON, startByHand, withHosts } from './k3s-hosts.ts';
 
 const ROLE = 'k3s-api';
-const BY_ADDRESS = ['--connect-to', '::10.42.255.3:'];
 
 export function measureCluster(): Promise<{ wiped: Pair; failover: Pair }> {
   return withHosts(4, async (...machines) => {
@@ -24,7 +25,7 @@ export function measureCluster(): Promise<{ wiped: Pair; failover: Pair }> {
     if ((await holderOf(machines, ROLE)) !== leader) {
       await leader.must(['node-agent', 'role', 'move', ROLE, leader.name]);
     }
-    return { wiped, failover: await measureFailover(leader, follower) };
+    return { wiped, failover: await measureFailover(leader, follower, worker) };
   });
 }
 
@@ -67,16 +68,21 @@ function isOfName({ code }: { readonly code: string }): boolean {
   return code.startsWith('registry.name-');
 }
 
-/** The worst case: one machine leads that etcd and has the address. Ms to an answer there, and at a server that is left. */
-async function measureFailover(leader: HostMachine, other: HostMachine): Promise<Pair> {
-  // Reading one object needs a quorum.
-  const answer = (...way: string[]) =>
-    msUntil('the API answers', () =>
-      askApi(other, '/api/v1/namespaces/default', '--max-time', '0.5', ...way),
-    );
-  await answer(...BY_ADDRESS);
-  process.stderr.write(`leases of ${(await other.agentStatus()).timers?.leaseSeconds} s\n`);
+/**
+ * One machine leads that etcd and has the address. Ms to an answer at the address, for a node that is no server; and to one
+ * of a server that is left, asked on its own machine.
+ */
+async function measureFailover(leader: HostMachine, other: HostMachine, worker: HostMachine): Promise<Pair> {
+  const byAddress = () => msUntil('the address answers', () => askByAddress(worker));
+  await byAddress();
+  const rule = await worker.must(['nft', `list table ${BALANCE_TABLE}`]);
+  const used = /dnat to (\S+)/.exec(rule)?.[1];
+  const isLost = (await leader.must(['ip', 'address'])).includes(` ${used}/`);
+  process.stderr.write(`the node uses ${isLost ? 'the server that loses power' : 'another server'}\n`);
   await leader.powerCut();
-  const [ours, plain] = await Promise.all([answer(...BY_ADDRESS), answer()]);
+  const [ours, plain] = await Promise.all([
+    byAddress(),
+    msUntil('the API answers', () => askApi(other, '/api/v1/namespaces/default', '--max-time', '0.5')),
+  ]);
   return { ours, plain };
 }

@@ -1,4 +1,5 @@
 import { SYSTEM_GROUPS } from '../agent/accounts/system-groups.ts';
+import { BALANCE_TABLE } from '../agent/workloads/k3s/config.ts';
 import type { LayerFile } from './layer.ts';
 
 /** How k3s is started and cleaned up after; part of the layer `k3s`. */
@@ -96,7 +97,7 @@ belongs_to() {
   echo "$1" >"$mark.new"
   sync "$mark.new"
   mv "$mark.new" "$mark"
-  sync -f "$data"
+  sync "$data" "\${data%/*}"
 }
 begin_alone() {
   # Without data it does not read token-file (k3s 1.34), which is beside the configuration.
@@ -129,6 +130,8 @@ if [ "$was" != "$membership" ]; then
       ;;
     *) begin_alone "$@" --cluster-reset-restore-path="$snapshot" ;;
   esac
+  # The whole file system may take seconds: only for a database that was restored.
+  [ -z "$snapshot" ] || sync -f "$data"
   belongs_to "$membership"
 fi
 # k3s reads all files there; its own is the first.
@@ -225,6 +228,7 @@ rm -rf /run/k3s /run/netns/cni-* /var/lib/cni
 for link in cni0 flannel.1 flannel-v6.1 kube-ipvs0; do
   [ ! -e "/sys/class/net/$link" ] || ip link delete "$link"
 done
+nft delete table ${BALANCE_TABLE} 2>/dev/null
 # An image has no iptables but that of k3s.
 PATH=$PATH:$data/data/current/bin/aux
 for family in iptables ip6tables; do

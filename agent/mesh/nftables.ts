@@ -72,7 +72,8 @@ async function show(signal?: AbortSignal): Promise<string | undefined> {
   throw refused(stderr);
 }
 
-async function nft(words: readonly string[], input: string, signal?: AbortSignal): Promise<void> {
+/** @throws AgentError `firewall.permission`, `firewall.refused` */
+export async function nft(words: readonly string[], input: string, signal?: AbortSignal): Promise<void> {
   const { code, stderr } = await programs.run(['nft', ...words], { input, signal, timeoutMs: NFT_MS });
   if (code !== 0) throw refused(stderr);
 }

@@ -22,6 +22,22 @@ const securityContext = {
 };
 const RESTRICTED = { spec: { containers: [{ name: 'mine', securityContext }] } };
 
+/**
+ * Ten busy processes in the control groups of a pod, whose image has no shell, and ten in a job, all on one processor. A
+ * kubelet that is silent for 50 s is not Ready.
+ */
+const COMPETE = `cat >/tmp/busy <<'BUSY'
+TIMEFORMAT="$1 %U"
+time { for n in $(seq 10); do timeout 65 taskset 1 sh -c 'while :; do :; done' & done; wait; }
+BUSY
+srun --nodelist=node3 bash /tmp/busy job &
+id=$(crictl ps --quiet --name busy)
+sh -c 'for group; do echo $$ >$group/cgroup.procs; done; [ $# -gt 0 ] && exec bash /tmp/busy pod' sh $(find /sys/fs/cgroup -type d -name "*$id*") &
+sleep 55
+kubectl get node node3 --no-headers
+sinfo --noheader --nodes=node3 --format=%T
+wait`;
+
 describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
   let folder: string;
   let engine: TestEngine;
@@ -87,6 +103,18 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
     assert.match(await on('node2', expose), /exposed/);
     await on('node2', 'node-agent user disable ada');
     await shows('node2', `${kubectl} get pods`, /must be logged in/);
+  });
+
+  test('a job goes before busy pods, and neither starves the daemons of the other', async (t) => {
+    const placed = `--overrides='{"spec":{"nodeName":"node3"}}'`;
+    await shows('node3', `kubectl run busy ${IDLE_IMAGE} ${placed}`, /created/);
+    await shows('node3', 'kubectl get pod busy', /Running/);
+    const printed = await on('node3', COMPETE);
+    t.diagnostic(printed);
+    const secondsOf = (who: string) => Number(new RegExp(`^${who} (\\S+)`, 'm').exec(printed)?.[1]);
+    assert.ok(secondsOf('job') > 3 * secondsOf('pod'), printed);
+    assert.match(printed, /^node3 +Ready .*\n(mixed|allocated)$/m);
+    await shows('node3', 'kubectl delete pod busy', /deleted/);
   });
 
   test('a node that shuts down moves its pods first, and takes pods again when it is back', async () => {

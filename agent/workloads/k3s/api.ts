@@ -13,6 +13,7 @@ import { placesIn } from './membership.ts';
 import {
   type Found,
   newSeats,
+  ownServerIn,
   planSeats,
   SERVER,
   type Seats,
@@ -44,7 +45,7 @@ export function createK3sApi(kubeIn = createKube): Role {
     serviceAddress: API_ADDRESS,
     requires: SERVER,
     units: () => [],
-    health: (context) => kubeOf(context).ready(),
+    health: async ({ view }) => ownServerIn(view),
     conditions: () => trouble,
     async tend(context, signal) {
       trouble = [];

@@ -12,6 +12,8 @@ const CLEAN_UP = `${FOLDER}/clean-up`;
 
 /** 10.42.255.3 is the API, wherever its role is. */
 export const API_ADDRESS = 3;
+/** Of nftables; see `balance.ts`. */
+export const BALANCE_TABLE = 'ip clusteros-k3s';
 /** In the certificate of every server. */
 export const NAME = 'k3s';
 export const PORTS = { api: 6443, kubelet: 10250, vxlan: 8472, etcd: '2379-2380' } as const;
@@ -121,7 +123,7 @@ export function apiUrl(settings: Pick<Settings, 'mesh'>): string {
   return `https://${apiAddress(settings)}:${PORTS.api}`;
 }
 
-function apiAddress({ mesh }: Pick<Settings, 'mesh'>): string {
+export function apiAddress({ mesh }: Pick<Settings, 'mesh'>): string {
   return serviceAddress(mesh.range, API_ADDRESS);
 }
 

@@ -1,4 +1,6 @@
+import { expected } from '../../errors.ts';
 import type { NodeWorkload } from '../workload.ts';
+import { createBalance } from './balance.ts';
 import { cleanUpUnit } from './config.ts';
 import { createEvacuation } from './leaving.ts';
 import { type Membership, placesIn, writeConfig } from './membership.ts';
@@ -9,14 +11,18 @@ type Shared = Required<Pick<NodeWorkload, 'prepare' | 'tend' | 'drain' | 'leave'
 /** What every node with pods does, server or not. @param own its membership, once its units are known */
 export function runsPods(own: () => Membership | undefined): Shared {
   const evacuation = createEvacuation();
+  const balance = createBalance();
   return {
     async prepare(context) {
       evacuation.begin();
+      balance.forget();
       const membership = own();
       if (membership !== undefined) await writeConfig(context, membership);
     },
     async tend(context, signal) {
       await routeServices(context.settings.mesh.interface, signal);
+      // Without nftables the holder of the address serves this node.
+      await balance.tend(context, signal).catch((error) => expected(error, 'firewall.', 'program.'));
       return evacuation.tend(context);
     },
     drain: evacuation.drain,

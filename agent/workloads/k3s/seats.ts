@@ -123,3 +123,9 @@ export function planSeats({ servers, candidates, members, silentMs }: Situation)
   if (!servers.every(isAlive)) return { come: [] };
   return { come: spare.slice(0, Math.max(0, wanted - servers.length)) };
 }
+
+/** Whether the server on this node was ready in the last pass, or why not. Pure. */
+export function ownServerIn(view: Pick<View, 'get'>): true | string {
+  const own = view.get('workloads')?.find(({ name }) => name === SERVER);
+  return own?.state === 'running' || (own?.reason ?? `${SERVER} does not run here`);
+}
