@@ -5,6 +5,8 @@ import { NODE_SPOOL } from './config.ts';
 
 /** Kind of the question to nodes; see `RoleContext.ask`. */
 export const JOBS_HERE = 'slurm-jobs';
+/** The same for what a former controller on the node knows. */
+export const COMPLETED_HERE = 'slurm-completed';
 
 /** What a node itself knows of its batch jobs: a failed controller may have been the only one to hear of an exit. */
 export const jobsHere = z.object({
@@ -13,7 +15,7 @@ export const jobsHere = z.object({
   /** Those whose script has ended within the last minutes, each with the ms since. */
   ended: z.array(z.tuple([z.string().regex(/^\d{1,10}$/), z.number()])).max(5_000),
 });
-type JobsHere = z.infer<typeof jobsHere>;
+export type JobsHere = z.infer<typeof jobsHere>;
 
 /** slurmd keeps one for each batch job until its end was heard by a controller. */
 const JOB = /^job0*(\d+)$/;

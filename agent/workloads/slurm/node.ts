@@ -12,10 +12,10 @@ import { type Ask, forgetNode } from './departed.ts';
 import { findHardware } from './hardware/find-hardware.ts';
 import { renderGpus } from './hardware/gpus.ts';
 import { type Hardware, hasGrown, NOT_LOOKED_AT, registrationOf } from './hardware/hardware.ts';
-import { createJobsHere, JOBS_HERE } from './jobs-here.ts';
+import { COMPLETED_HERE, createJobsHere, JOBS_HERE } from './jobs-here.ts';
 import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
-import { LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
+import { completedHere, LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
 
 export const CONTROLLER = 'slurm-controller';
 export const CONTROLLER_ADDRESS = 2;
@@ -68,6 +68,8 @@ export function createSlurmNode(
     drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
+      [COMPLETED_HERE]: async () =>
+        leftIn === undefined ? {} : completedHere(leftIn, clock.wallClock().getTime()),
       // An answer that is no list has the controller ask again later.
       [LEFT_BEHIND]: async (_asker, asked) => (leftIn === undefined ? {} : leftHere(leftIn, asked)),
     },

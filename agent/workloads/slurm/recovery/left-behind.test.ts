@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
-import { fetchLeft, LEFT_BEHIND, leftHere, listLeft } from './left-behind.ts';
+import { COMPLETED_HERE } from '../jobs-here.ts';
+import { completedHere, fetchLeft, LEFT_BEHIND, leftHere, listLeft } from './left-behind.ts';
+import { askForAllJobs } from './nodes.ts';
 import { readLost } from './record.ts';
 import { scriptsAside } from './scripts.ts';
 
@@ -66,4 +68,23 @@ test('jobs of a former controller that returns after the recovery are listed as 
     (await readLost(folder)).map(({ was, now }) => [was, now]),
     [['8', undefined]],
   );
+});
+
+test('a success that only the former controller saw counts as the end of the job', async (t) => {
+  const former = mkdtempSync(path.join(tmpdir(), 'slurm-left.'));
+  t.after(() => rmSync(former, { recursive: true }));
+  const line = (job: number, state: string, time: string) =>
+    `JobId=${job} JobState=${state} EndTime=2026-12-18T${time} \n`;
+  const log = [
+    line(6, 'COMPLETED', '14:00:00'),
+    line(7, 'COMPLETED', '15:00:00'),
+    line(8, 'NODE_FAIL', '15:00:00'),
+  ];
+  writeFileSync(path.join(former, 'ended.log'), log.join(''));
+  const context = {
+    view: { get: () => ({ members: [{ id: 'b', status: 'alive' }] }) } as unknown as View,
+    ask: async (kind: string) =>
+      kind === COMPLETED_HERE ? [await completedHere(former, Date.parse('2026-12-18T15:00:10Z'))] : [],
+  };
+  assert.deepEqual([...(await askForAllJobs(context, 30_000)).ended], ['7']);
 });

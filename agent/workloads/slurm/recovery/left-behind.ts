@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { ownCardOf } from '../../../discovery/own-card.ts';
 import { clock, files } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
+import type { JobsHere } from '../jobs-here.ts';
 import { askPatiently } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { addAside, readEnded, type Script, scriptsIn } from './scripts.ts';
@@ -25,6 +26,7 @@ const left = z.object({
 type Left = z.infer<typeof left>;
 /** Of an answer on the peer channel. */
 const PAGE_BYTES = 56 * 1024;
+const MOST_ENDS = 2_000;
 
 /** A page of those on this node, in the order of their numbers; empty after the last. */
 export async function leftHere(stateFolder: string, asked: unknown): Promise<readonly Left[]> {
@@ -42,6 +44,18 @@ export async function leftHere(stateFolder: string, asked: unknown): Promise<rea
     page.push(read);
   }
   return page;
+}
+
+/**
+ * The last jobs that a controller on this node saw succeed, as nodes tell their ends. The agent of the job's node may have
+ * been restarting, and no copy of the state has them.
+ */
+export async function completedHere(stateFolder: string, wallMs: number): Promise<JobsHere> {
+  const completed = (await readEnded(stateFolder)).filter(({ state }) => state === 'COMPLETED');
+  return {
+    running: [],
+    ended: completed.slice(-MOST_ENDS).map(({ job, endedAt }) => [job, wallMs - endedAt * 1_000]),
+  };
 }
 
 async function readFiles({ job, folder }: Script): Promise<Left> {

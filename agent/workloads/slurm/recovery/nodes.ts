@@ -1,5 +1,5 @@
 import type { RoleContext } from '../../workload.ts';
-import { JOBS_HERE, jobsHere } from '../jobs-here.ts';
+import { COMPLETED_HERE, JOBS_HERE, jobsHere } from '../jobs-here.ts';
 
 const TRIES = 3;
 
@@ -39,7 +39,10 @@ export async function askForAllJobs(
   withinMs: number,
 ): Promise<OnNodes> {
   const ids = aliveNodes(context.view);
-  return onNodes(await Promise.all(ids.map((id) => askPatiently(context, id, JOBS_HERE))), withinMs);
+  const asked = [JOBS_HERE, COMPLETED_HERE].flatMap((kind) =>
+    ids.map((id) => askPatiently(context, id, kind)),
+  );
+  return onNodes(await Promise.all(asked), withinMs);
 }
 
 /** Ask all nodes once. @param withinMs as for {@link askForAllJobs} */
