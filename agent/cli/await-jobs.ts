@@ -1,7 +1,7 @@
 import { parseDuration } from '../api/since.ts';
 import { AgentError, isExpected } from '../errors.ts';
 import { clock } from '../host.ts';
-import { printable } from '../terminal/table.ts';
+import { firstFew, printable } from '../terminal/table.ts';
 import type { RunningJob } from '../workloads/slurm/orders/wishes.ts';
 import { type Context, orderAgent } from './context.ts';
 
@@ -82,7 +82,5 @@ async function jobsOn(context: Context, node: string): Promise<readonly RunningJ
 }
 
 function inWords(jobs: readonly RunningJob[]): string {
-  const shown = jobs.slice(0, 5).map(({ job, name, user }) => `${job} (${name}, ${user})`);
-  const more = jobs.length - shown.length;
-  return printable([...shown, ...(more > 0 ? [`${more} more`] : [])].join(', '));
+  return firstFew(jobs.map(({ job, name, user }) => `${job} (${name}, ${user})`));
 }

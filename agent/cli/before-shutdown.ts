@@ -1,10 +1,9 @@
 import { clock } from '../host.ts';
 import type { Draining } from '../orders/operations.ts';
-import { printable } from '../terminal/table.ts';
+import { firstFew } from '../terminal/table.ts';
 import { type Context, type Options, orderAgent, printResult } from './context.ts';
 
 const LOOK_MS = 1_000;
-const SHOWN = 5;
 
 /**
  * Drain this node, and wait until its jobs and pods have ended or `shutdown.wait` has passed.
@@ -15,8 +14,7 @@ export async function beforeShutdown(context: Context, options: Options): Promis
   const startMs = clock.monotonicMs();
   for (let told = ''; ; await clock.pause(LOOK_MS)) {
     const { running, waitSeconds } = await orderAgent<Draining>(context, '/v1/drain', {});
-    const more = running.length > SHOWN ? [`${running.length - SHOWN} more`] : [];
-    const words = printable([...running.slice(0, SHOWN), ...more].join(', '));
+    const words = firstFew(running);
     if (running.length === 0 || clock.monotonicMs() - startMs >= waitSeconds * 1_000) {
       return printResult(context, options, { running }, () =>
         running.length === 0

@@ -103,6 +103,8 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
     },
     async handOver(deadlineMs) {
       if (programs.restarting !== undefined || role.needsAgent?.()) return false;
+      // File and address have the last beat before this process exits.
+      if (!(await settled(Promise.all([lease.begin(lease.fence), lease.holdAddress()])))) return false;
       return (await keeper?.handOver(deadlineMs)) ?? true;
     },
     lease: async (leaseMs) => guard?.begin(role.name, leaseMs),

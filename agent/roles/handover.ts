@@ -1,6 +1,6 @@
 /**
  * Roles across a planned restart of the agent. Their units keep running, and the next run goes on with the same key and
- * fence. No other node knows of it: the lease runs as ever, and `clusteros-lease@.service` kills the units at its end.
+ * fence. Other nodes see only a longer lease, and `clusteros-lease@.service` kills the units at its end.
  */
 import * as path from 'node:path';
 import * as z from 'zod';

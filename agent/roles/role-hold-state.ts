@@ -67,6 +67,8 @@ export type HoldEvent =
   | { readonly kind: 'take' }
   /** @property fence absent when the key was not created, as far as is known */
   | { readonly kind: 'taken'; readonly fence?: string | undefined; readonly sentMs: number }
+  /** The agent is about to restart: ask for this lease at once. */
+  | { readonly kind: 'prolong'; readonly leaseMs: number }
   | { readonly kind: 'handed-over' }
   | ({ readonly kind: 'resume' } & Tenure)
   /** Of a beat. */

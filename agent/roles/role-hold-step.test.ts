@@ -152,3 +152,13 @@ test('a role that is resumed too late stops within the rest of its lease', () =>
     { kind: 'stop', why: 'late', deadlineMs: 2_000 },
   ]);
 });
+
+test('the longer lease for a restart counts once etcd has it', () => {
+  const { at, beat, hold, steady } = tenure();
+  hold();
+  at(20, { kind: 'started' });
+  assert.deepEqual(at(30, { kind: 'prolong', leaseMs: 30_000 }), [{ kind: 'beat', fence: '7', mod: '7' }]);
+  assert.equal(steady(), undefined);
+  beat(40);
+  assert.deepEqual(steady(), { fence: '7', mod: 'at 40', provenMs: 30, leaseMs: 30_000 });
+});

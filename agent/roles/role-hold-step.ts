@@ -122,6 +122,10 @@ function asHolder(it: Holding, event: HoldEvent, nowMs: number): Step {
     }
     case 'health':
       return noteHealth(but(it, { isBusy: false }), event.health, nowMs);
+    case 'prolong': {
+      const beat = typeof held.beat === 'number' ? nowMs : held.beat;
+      return [adapt(but(it, { beat }), { timing: timingOf(event.leaseMs / 1000), slack: terms.slack })];
+    }
     case 'handed-over':
       // Never idle again: the key would count as a leftover.
       return [{ ...it, state: 'stopping', held: undefined }];

@@ -55,6 +55,11 @@ export interface RoleHold {
   witness(key: SeenKey | undefined): void;
 }
 
+/** The least lease during a restart of the agent: a busy machine takes more than half of the usual one. */
+const RESTART_LEASE_MS = 30_000;
+/** For each of its two steps. What is left of the agent's stop must do for giving the role back. */
+const HAND_OVER_MS = 2_500;
+
 /** One node's tenure of one role: it runs independently of the agent's loops, and `stepHold` decides. */
 export function createRoleHold(deps: HoldDeps): RoleHold {
   const { time } = deps;
@@ -112,7 +117,12 @@ export function createRoleHold(deps: HoldDeps): RoleHold {
       if (it.state === 'stopping') await idle.promise;
     },
     async handOver() {
-      const isReady = steadyTenure(it) && (await deps.effects.handOver?.(it.terms.timing.callMs));
+      const leaseMs = Math.max(RESTART_LEASE_MS, it.terms.toldMs);
+      happen({ kind: 'prolong', leaseMs });
+      const isProlonged = () => steadyTenure(it)?.leaseMs === leaseMs;
+      const untilMs = time.nowMs() + HAND_OVER_MS;
+      while (it.state === 'holding' && !isProlonged() && time.nowMs() < untilMs) await time.pause(20);
+      const isReady = isProlonged() && (await deps.effects.handOver?.(HAND_OVER_MS));
       const tenure = isReady ? steadyTenure(it) : undefined;
       if (tenure !== undefined) happen({ kind: 'handed-over' });
       return tenure && { ...tenure, since: key.since };

@@ -45,3 +45,9 @@ export function wrapped(label: string, text: string, width: number): string[] {
   }
   return [...lines, line];
 }
+
+/** `a, b, c, d, e, 3 more` */
+export function firstFew(items: readonly string[], shown = 5): string {
+  const more = items.length > shown ? [`${items.length - shown} more`] : [];
+  return printable([...items.slice(0, shown), ...more].join(', '));
+}
