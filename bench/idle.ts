@@ -5,8 +5,8 @@
 import { mkdtempDisposableSync } from 'node:fs';
 import * as path from 'node:path';
 import { clock, run } from '../build/host.ts';
-import { formCluster, newKey } from '../test/cluster/forming.ts';
-import { createNamespaceCluster } from '../test/cluster/namespaces/cluster.ts';
+import type * as Forming from '../test/cluster/forming.ts';
+import type * as Rig from '../test/cluster/namespaces/cluster.ts';
 import { ROOT } from '../test/images.ts';
 import { table, verdict } from './figures.ts';
 import { idleUsage, medianOf } from './node-usage.ts';
@@ -48,6 +48,11 @@ process.stdout.write(table(rows));
 async function clusterOf(sources: string, name: string) {
   const program = path.join(folder, name, 'node-agent');
   await run([process.execPath, 'build/main.ts', 'agent', '--output', program], { cwd: sources });
+  // An agent refuses the settings that a later rig gives it.
+  const { createNamespaceCluster }: typeof Rig = await import(
+    `${sources}/test/cluster/namespaces/cluster.ts`
+  );
+  const { formCluster, newKey }: typeof Forming = await import(`${sources}/test/cluster/forming.ts`);
   const cluster = await createNamespaceCluster({ hosts: 3, seed: { key: newKey() }, program });
   made.defer(() => cluster.dispose());
   await formCluster(cluster.machines);

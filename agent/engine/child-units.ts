@@ -3,6 +3,7 @@ import * as path from 'node:path';
 import { AgentError } from '../errors.ts';
 import type { Child } from '../host/children.ts';
 import { children, clock, files, logs } from '../host.ts';
+import { createTurns } from './turns.ts';
 import type { UnitName, UnitSpec, UnitState, Units } from './units.ts';
 
 const RECORD_BYTES = 4_096;
@@ -42,7 +43,7 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
 
   /** How programs ended that we started: an end may come before its record is written. */
   const ends = new Map<UnitName, { pid: number; exit: UnitState['exit'] }>();
-  let saving = Promise.resolve();
+  const saving = createTurns();
 
   async function keepEnd(name: UnitName): Promise<void> {
     const [now, end] = [await load(name), ends.get(name)];
@@ -68,7 +69,7 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
         onEnd: (pid, exit) => {
           ends.set(spec.name, { pid, exit });
           // The folder may be full or gone: we know the end all the same, only the next agent will not.
-          saving = saving.then(() => keepEnd(spec.name)).catch(() => {});
+          saving.exclusive(() => keepEnd(spec.name)).catch(() => {});
         },
       });
       if (child === undefined) {
@@ -79,9 +80,7 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
         });
       }
       const started = { ...child, configDigest: spec.configDigest };
-      const saved = saving.then(() => save(spec.name, started));
-      saving = saved.catch(() => {});
-      await saved;
+      await saving.exclusive(() => save(spec.name, started));
     },
 
     async stop(name, timeoutMs) {

@@ -1,3 +1,4 @@
+import { createTurns } from '../engine/turns.ts';
 import { files } from '../host.ts';
 
 /** Service addresses on the mesh's interface; by the mesh. Each of them may be called again. */
@@ -33,19 +34,17 @@ interface RoleLease {
 export function createRoleLease({ file, address, addresses, failed }: RoleLeaseDeps): RoleLease {
   let [fence, endsMs] = ['0', 0];
   let hasAddress = false;
-  let writing: Promise<void> = Promise.resolve();
+  const writing = createTurns();
 
   /** One write at a time, of what is newest by then. */
-  const write = () => {
-    writing = writing
-      .then(async () => {
+  const write = () =>
+    writing
+      .exclusive(async () => {
         // An orderly stop has the rest of the lease.
         if (endsMs > 0) await files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644);
       })
       // Before the start there is no folder and no reader.
       .catch((error) => failed(error, 'file.', 'disk.full'));
-    return writing;
-  };
 
   return {
     get fence() {
@@ -72,9 +71,6 @@ export function createRoleLease({ file, address, addresses, failed }: RoleLeaseD
     end() {
       [endsMs, hasAddress] = [0, false];
     },
-    async removeFile() {
-      await writing;
-      await files.remove(file);
-    },
+    removeFile: () => writing.exclusive(() => files.remove(file)),
   };
 }
