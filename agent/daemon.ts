@@ -121,7 +121,7 @@ export async function runDaemon({
     if (starting) memory.keepSmall();
     starting = false;
     lastPassMs = clock.monotonicMs();
-    await clock.pause(PASS_MS, stop);
+    await clock.pause(clock.coalesced(PASS_MS), stop);
   }
 
   stopWatchdog?.();

@@ -56,7 +56,7 @@ interface EngineInputs {
 /** Why the controllers stop although the process goes on, with new ones. */
 export const AGAIN = 'again';
 
-const HALTED_MS = 500;
+const HALTED_MS = 1_000;
 const PASS_MS = 60_000;
 /** What a pass has begun has limits of its own, which are over by then. */
 const ABORTED_MS = 60_000;
@@ -105,7 +105,7 @@ export function runControllers(inputs: EngineInputs): Engine {
     ),
   );
   // At once, also while a pass of before is under way or a controller waits for its next one.
-  const stopLooking = clock.every(HALTED_MS, () => {
+  const stopLooking = clock.aboutEvery(HALTED_MS, () => {
     for (const controller of controllers.filter(rests)) {
       conditions.delete(controller.name);
       for (const output of controller.outputs) store.remove(output);
@@ -173,6 +173,7 @@ async function loop(
       await clock.pause(againMs, stop);
       continue;
     }
+    againMs &&= clock.coalesced(againMs);
     await bell.wait(againMs, Math.min(restMs, againMs ?? restMs), stop);
   }
   unwatch();

@@ -155,7 +155,7 @@ function guardQuiet(
       looking = false;
     }
   };
-  const end = clock.every(1_000, () => void look());
+  const end = clock.aboutEvery(1_000, () => void look());
   return {
     heard: (revision: bigint | undefined) => {
       held = false;

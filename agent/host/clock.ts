@@ -37,3 +37,25 @@ export function every(ms: number, call: () => void): () => void {
   timer.unref();
   return () => clearInterval(timer);
 }
+
+const TICK_MS = 1_000;
+
+/**
+ * A period of whole seconds, moved by at most half a second so that it ends together with all others: an idle agent spends
+ * more on waking up than on what it does then. Any other duration is a deadline, and stays.
+ */
+export function coalesced(ms: number, nowMs = monotonicMs()): number {
+  if (ms === 0 || ms % TICK_MS !== 0) return ms;
+  return Math.ceil(Math.round((nowMs + ms) / TICK_MS) * TICK_MS - nowMs);
+}
+
+/** Like {@link every}, for a period of whole seconds that may be {@link coalesced}. */
+export function aboutEvery(ms: number, call: () => void): () => void {
+  const arm = (): NodeJS.Timeout =>
+    setTimeout(() => {
+      timer = arm();
+      call();
+    }, coalesced(ms)).unref();
+  let timer = arm();
+  return () => clearTimeout(timer);
+}

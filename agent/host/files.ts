@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import { constants, lstatSync, type Stats } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { AgentError } from '../errors.ts';
@@ -93,12 +93,27 @@ export async function look(file: string): Promise<Entry | undefined> {
       name: path.basename(file),
       kind: status.isFile() ? 'file' : status.isDirectory() ? 'folder' : 'other',
       size: status.size,
-      mark: [status.dev, status.ino, status.size, status.mtimeMs, status.ctimeMs].join(':'),
+      mark: markFrom(status),
     };
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes(errnoOf(cause))) return undefined;
     throw storageError('file.unreadable', `cannot look at ${file}`, cause);
   }
+}
+
+/** {@link Entry.mark} without a thread, for a local file that is polled: the kernel has the answer in memory. */
+export function markOf(file: string): string | undefined {
+  try {
+    const status = lstatSync(file, { throwIfNoEntry: false });
+    return status && markFrom(status);
+  } catch (cause) {
+    if (errnoOf(cause) === 'ENOTDIR') return undefined;
+    throw storageError('file.unreadable', `cannot look at ${file}`, cause);
+  }
+}
+
+function markFrom({ dev, ino, size, mtimeMs, ctimeMs }: Stats): string {
+  return [dev, ino, size, mtimeMs, ctimeMs].join(':');
 }
 
 /** What programs that are not root's may still write to the disk of a folder. */

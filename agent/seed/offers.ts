@@ -197,18 +197,18 @@ export async function readCloudFiles(
 export async function offersMark(paths: Paths): Promise<string> {
   const { root, inside } = await listSeed(paths);
   const entries = [
-    await files.look(userDataIgnored(paths)),
-    await files.look(cloudStatus(paths, 'status.json')),
-    await files.look(cloudStatus(paths, 'result.json')),
-    await files.look(paths.config),
-    await files.look(paths.configKey),
-    await files.look(identityFile(paths.state)),
-    await files.look(heldSettingsFile(paths.state)),
-    await files.look(keyFile(paths.state)),
-    await files.look(tokenFile(paths.state)),
+    userDataIgnored(paths),
+    cloudStatus(paths, 'status.json'),
+    cloudStatus(paths, 'result.json'),
+    paths.config,
+    paths.configKey,
+    identityFile(paths.state),
+    heldSettingsFile(paths.state),
+    keyFile(paths.state),
+    tokenFile(paths.state),
   ];
   return [
-    ...entries.map((entry) => entry?.mark ?? '-'),
+    ...entries.map((file) => files.markOf(file) ?? '-'),
     ...[...root, ...inside].map(({ name, mark }) => `${name}=${mark}`),
   ].join('\n');
 }
