@@ -14,7 +14,10 @@ export interface LastVoters {
   note(voters: readonly string[], present: ReadonlySet<string>): Promise<void>;
 }
 
-const schema = z.strictObject({ version: z.literal(1), voters: z.array(z.string().max(64)).max(100) });
+const schema = z.strictObject({
+  version: z.literal(1).default(1),
+  voters: z.array(z.string().max(64)).max(100),
+});
 const LIMIT = 16 * 1024;
 
 export function createLastVoters(state: string, self: () => string | undefined): LastVoters {

@@ -11,7 +11,7 @@ import { markSchema } from './rotation.ts';
 const LIMIT = 4096;
 
 const nextSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   rotation: z.string().regex(/^[0-9a-f]{16}$/),
   phase: z.enum(PHASES),
   key: z.string().max(64),

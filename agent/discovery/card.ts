@@ -6,7 +6,7 @@ import { LABEL } from '../config/settings.ts';
 import type { Card } from '../engine/resources.ts';
 import { sign, verify } from '../identity/ed25519.ts';
 import { decodeKey, type Identity } from '../identity/identity.ts';
-import { isForNewer } from '../records/records.ts';
+import { isForNewer, nodeId } from '../records/records.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 import { hostKey } from './host-key.ts';
 import { isUsable } from './ip.ts';
@@ -35,7 +35,6 @@ interface CardRules {
 
 const port = z.int().min(1).max(65535);
 const version = z.string().regex(/^[\w.+:~-]{1,64}$/);
-const nodeId = z.string().regex(/^[1-9A-HJ-NP-Za-km-z]{32,44}$/);
 
 /** What else a card says is of a newer agent, and is covered by the signature: it is passed on unread. */
 const cardSchema = z.object({

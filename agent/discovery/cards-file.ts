@@ -7,7 +7,10 @@ import { CARD_BYTES, renewMac } from './card.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
 import { type CardTable, digestOf, hashesOf, MOST_CARDS } from './known-cards.ts';
 
-const schema = z.strictObject({ version: z.literal(1), cards: z.array(z.unknown()).max(MOST_CARDS) });
+const schema = z.strictObject({
+  version: z.literal(1).default(1),
+  cards: z.array(z.unknown()).max(MOST_CARDS),
+});
 export const SAVE_MS = 5_000;
 const LIMIT = MOST_CARDS * (CARD_BYTES * 2);
 

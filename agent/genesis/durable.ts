@@ -6,7 +6,8 @@ import { AgentError } from '../errors.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { files } from '../host.ts';
 import { conditionOf, type FoundCondition } from '../node/status.ts';
-import { expectSchema, genesisSchema, nodeIdSchema, uuidSchema } from './genesis-record.ts';
+import { nodeId } from '../records/records.ts';
+import { expectSchema, genesisSchema, uuidSchema } from './genesis-record.ts';
 
 /** A node promises one founder per round, and the promise survives crashes: see genesis.ts. */
 export interface FoundingPromise {
@@ -48,13 +49,13 @@ export const MOST_DECLINED = 64;
 
 export const promiseSchema = z.object({
   round: z.int().min(1).max(1_000_000_000),
-  founder: nodeIdSchema,
+  founder: nodeId,
   uuid: uuidSchema,
   expect: expectSchema,
 });
 
 const fileSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   promise: promiseSchema.optional(),
   genesis: genesisSchema.optional(),
   crowd: z.int().min(1).optional(),
@@ -64,8 +65,8 @@ const fileSchema = z.object({
   behind: z.boolean().optional(),
   left: z.boolean().optional(),
   notFollowed: z.array(uuidSchema).max(MOST_DECLINED).optional(),
-  follow: nodeIdSchema.optional(),
-  voters: z.array(nodeIdSchema).max(100).optional(),
+  follow: nodeId.optional(),
+  voters: z.array(nodeId).max(100).optional(),
   clusterId: z
     .string()
     .regex(/^\d{1,20}$/)

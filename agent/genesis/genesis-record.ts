@@ -3,19 +3,18 @@ import * as z from 'zod';
 import type { Genesis } from '../engine/resources.ts';
 import { sign, verify } from '../identity/ed25519.ts';
 import type { Identity } from '../identity/identity.ts';
+import { nodeId } from '../records/records.ts';
 
 const MOST_ANCESTORS = 16;
 const DOMAIN = 'clusteros/genesis/v1';
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
-const NODE_ID = /^[1-9A-HJ-NP-Za-km-z]{32,44}$/;
 
-export const nodeIdSchema = z.string().regex(NODE_ID);
 export const uuidSchema = z.string().regex(UUID);
 export const expectSchema = z.int().min(1).max(1000);
 
 export const genesisSchema = z.object({
   uuid: uuidSchema,
-  founder: nodeIdSchema,
+  founder: nodeId,
   expect: expectSchema.optional(),
   ancestors: z.array(uuidSchema).max(MOST_ANCESTORS).optional(),
   signature: z.string().max(120),

@@ -10,7 +10,7 @@ export type Machine = MachineIds;
 
 const hash = z.string().regex(/^[0-9a-f]{32}$/);
 const schema = z.strictObject({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   board: hash.optional(),
   disk: hash.optional(),
 });

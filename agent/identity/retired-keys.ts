@@ -21,7 +21,7 @@ const MOST = 8;
 const LIMIT = 16 * 1024;
 
 const fileSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   keys: z
     .array(
       z.object({

@@ -65,7 +65,7 @@ async function refuseNewerState(state: string): Promise<void> {
   throw new AgentError({
     code: 'state.newer',
     exit: 'refused',
-    message: `${state} was written by a newer Cluster-OS; nothing there was changed`,
+    message: `${state} was written for a newer Cluster-OS; nothing there was changed`,
     fix: 'start this machine with the newer image; or, to join as a new node: node-agent reset --yes',
   });
 }

@@ -22,7 +22,7 @@ const mapSchema = z
 const fileSchema = z.object({ file: z.string().regex(/^[\w.-]+$/), map: mapSchema });
 
 const installFileSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   name: z.string(),
   /** GUID of the disk. */
   uuid: z.string(),

@@ -17,7 +17,7 @@ export interface Claim {
 const LIMIT = 4096;
 
 const schema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   address: z.ipv4(),
   counter: z.int().min(0),
   established: z.boolean(),

@@ -21,7 +21,7 @@ type ResetStep = (typeof RESET_STEPS)[number]['name'];
 export type ResetHooks = Readonly<Record<Exclude<ResetStep, 'wipe'>, (signal: AbortSignal) => Promise<void>>>;
 
 const markerSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(1).default(1),
   requestedAt: z.string().max(40),
   done: z.array(z.enum(RESET_STEPS.map(({ name }) => name))).max(RESET_STEPS.length),
 });
