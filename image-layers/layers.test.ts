@@ -194,8 +194,8 @@ test('every enabled unit of a layer has an [Install] section for its target', ()
 
 test('every script of a layer is valid shell', async () => {
   for (const { path: target, text } of allFiles().filter((file) => file.text.startsWith('#!'))) {
-    assert.match(text, /^#!\/bin\/sh\n/, target);
-    const { exitCode, stderr } = await tryRun(['sh', '-n'], { input: text });
+    const shell = /^#!\/bin\/(sh|bash)\n/.exec(text)?.[1] ?? assert.fail(target);
+    const { exitCode, stderr } = await tryRun([shell, '-n'], { input: text });
     assert.equal(exitCode, 0, `${target}: ${stderr}`);
   }
 });

@@ -10,6 +10,8 @@ export interface Interface {
   readonly mtu: number;
   /** IPv4 as `IP/prefix`. */
   readonly addresses: readonly string[];
+  /** Those of them that the kernel removes after a time; absent without any. */
+  readonly expiring?: readonly string[];
 }
 
 interface WantedInterface {
@@ -27,7 +29,14 @@ const shown = z
       mtu: z.number().default(0),
       linkinfo: z.object({ info_kind: z.string().optional() }).optional(),
       addr_info: z
-        .array(z.object({ family: z.string(), local: z.string().optional(), prefixlen: z.number() }))
+        .array(
+          z.object({
+            family: z.string(),
+            local: z.string().optional(),
+            prefixlen: z.number(),
+            dynamic: z.boolean().optional(),
+          }),
+        )
         .default([]),
     }),
   )
@@ -54,13 +63,15 @@ export function parseInterface(text: string): Interface | undefined {
     : value;
   const [entry] = shown.parse(filled);
   if (entry === undefined) return undefined;
+  const own = entry.addr_info.filter(({ family, local }) => family === 'inet' && local !== undefined);
+  const addresses = own.map(({ local, prefixlen }) => `${local}/${prefixlen}`);
+  const expiring = addresses.filter((_, index) => own[index]?.dynamic);
   return {
     kind: entry.linkinfo?.info_kind,
     up: entry.flags.includes('UP'),
     mtu: entry.mtu,
-    addresses: entry.addr_info
-      .filter(({ family, local }) => family === 'inet' && local !== undefined)
-      .map(({ local, prefixlen }) => `${local}/${prefixlen}`),
+    addresses,
+    ...(expiring.length === 0 ? {} : { expiring }),
   };
 }
 

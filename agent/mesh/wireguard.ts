@@ -79,7 +79,9 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
 
   async function setAddresses(now: Interface, { address, prefix, mtu }: WantedMesh): Promise<void> {
     const current = [...held].filter(([, untilMs]) => !isOver(untilMs)).map(([one]) => one);
-    const addresses = current.map((one) => `${one}/32`);
+    // Of the last run of the agent: the roles resume or release them.
+    const inherited = (now.expiring ?? []).filter((one) => !held.has(one.replace('/32', '')));
+    const addresses = [...current.map((one) => `${one}/32`), ...inherited];
     await apply(planInterface(name, now, { address: `${address}/${prefix}`, held: addresses, mtu }));
     for (const one of current) await give(one);
   }

@@ -1,6 +1,6 @@
 import { unmet } from '../config/labels.ts';
-import { rank } from '../roles/turn.ts';
 import type { World } from '../roles/world.ts';
+import { rank } from '../workloads/rank.ts';
 import type { Obstacle } from '../workloads/workload.ts';
 
 interface Spread {

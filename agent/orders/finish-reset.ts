@@ -5,6 +5,7 @@ import { forgetAll } from '../node-workloads/node-units.ts';
 import type { Environment, Paths } from '../paths.ts';
 import { installed } from '../workloads/installed.ts';
 import { portTable } from '../workloads/ports.ts';
+import { DATABASE_UNIT } from '../workloads/slurm-accounting/workload.ts';
 import { NODE_WORKLOADS, ROLES } from '../workloads/workloads.ts';
 import { isResetRequested, performReset } from './reset.ts';
 
@@ -32,6 +33,7 @@ export async function finishReset({ paths, environment, log }: ResetInputs): Pro
       leave: async () => {},
       'stop-engines': async () => {
         await Promise.all(ROLES.map(({ name }) => units.stop(`role-${name}`, STOP_MS)));
+        await units.stop(DATABASE_UNIT, STOP_MS);
         await forgetAll({ paths, units, log }, installed(NODE_WORKLOADS));
         await Promise.all((['etcd', 'serf'] as const).map((name) => units.stop(name, STOP_MS)));
       },

@@ -10,7 +10,7 @@ interface CommitsDeps {
   readonly time: Time;
   readonly isoNow: () => string;
   readonly signal: AbortSignal;
-  /** It is tried again. */
+  /** It is retried. */
   readonly refused: (why: string) => void;
 }
 

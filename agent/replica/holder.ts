@@ -134,6 +134,11 @@ export function startHolder(deps: HolderDeps): Holder {
   };
   source.watch(bell.ring);
   const running = loop();
+  const endLoop = () => {
+    finishing = true;
+    bell.ring();
+    return running;
+  };
 
   return {
     state: () => ({
@@ -145,10 +150,10 @@ export function startHolder(deps: HolderDeps): Holder {
       fault,
     }),
     async finish(clean, deadlineMs) {
-      finishing = true;
-      bell.ring();
       // The last events of the folder are heard once the loop has turned.
-      const work = running.then(() => time.pause(1)).then(() => take(true, clean));
+      const work = endLoop()
+        .then(() => time.pause(1))
+        .then(() => take(true, clean));
       try {
         await withDeadline(work, deadlineMs, time);
         return !signal.aborted;
@@ -161,9 +166,7 @@ export function startHolder(deps: HolderDeps): Holder {
       }
     },
     async handOver(deadlineMs) {
-      finishing = true;
-      bell.ring();
-      const hasEnded = await settled(withDeadline(running, deadlineMs, time));
+      const hasEnded = await settled(withDeadline(endLoop(), deadlineMs, time));
       return hasEnded && !signal.aborted && commits.record.at === line.last;
     },
     async end() {

@@ -13,7 +13,7 @@ import { createAnswers } from './answers.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { createEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
-import { type Handover, leaveHandover, takeHandover } from './handover.ts';
+import { createHandover } from './handover.ts';
 import type { ServiceAddresses } from './role-lease.ts';
 import { createRoleWatch, type RoleWatch } from './role-watch.ts';
 import type { StateKeepers } from './state-keeper.ts';
@@ -67,7 +67,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   let resigned: Obstacle | undefined;
   /** UUID of the cluster in which the roles were taken. */
   let heldIn: string | undefined;
-  const former = createFormerRun(deps, roles, time);
+  const handover = createHandover(deps, () => stopAll(deps, roles, time));
   let slack = 1;
   const ages = createAges<RoleState>(({ role }) => role);
   let nudge = () => {};
@@ -93,7 +93,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   const resignAll = async (reason: string): Promise<void> => {
     resigned = { reason, endedBy: RESIGNED_ENDED_BY };
     const longestMs = Math.max(5_000, ...roles.map(({ stopMs }) => stopMs ?? 0)) * slack + 3_000;
-    const all = Promise.all([former.abandon(), ...(seats ?? []).map((seat) => seat.tenure.resign(reason))]);
+    const all = Promise.all([handover.abandon(), ...(seats ?? []).map((seat) => seat.tenure.resign(reason))]);
     await settled(withDeadline(all, longestMs, time));
   };
 
@@ -103,7 +103,7 @@ export function createRoles(deps: RolesDeps): RolesController {
     outputs: ['roles'],
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
-      await former.cleanUp();
+      await handover.begin();
       const { uuid } = view.get('consensus')?.genesis ?? {};
       if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
       const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
@@ -124,7 +124,7 @@ export function createRoles(deps: RolesDeps): RolesController {
           log,
         );
       }
-      if (world.may === true && seats !== undefined) await former.resume(seats, uuid);
+      if (world.may === true && seats !== undefined) await handover.resume(seats, uuid);
       const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
       const results = (seats ?? []).map((seat) =>
         seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
@@ -137,8 +137,8 @@ export function createRoles(deps: RolesDeps): RolesController {
     resignAll,
     isIn: (cluster) => cluster === heldIn,
     close: async () => {
-      const cluster = resigned === undefined && deps.isRestarting?.() ? heldIn : undefined;
-      const ending = seats && cluster ? handOver(seats, cluster, deps.paths) : resignAll(STOPS);
+      const goesOn = resigned === undefined && deps.isRestarting?.();
+      const ending = goesOn ? handover.leave(seats ?? [], heldIn) : resignAll('the agent is stopping');
       await settled(withDeadline(ending, CLOSE_MS, time));
       stop.abort();
       if (following !== undefined) await settled(withDeadline(following, 2_000, time));
@@ -146,53 +146,12 @@ export function createRoles(deps: RolesDeps): RolesController {
   };
 }
 
-/** Roles that cannot go on through the restart are given back. */
-async function handOver(seats: readonly RoleWatch[], cluster: string, paths: Paths): Promise<void> {
-  const tenures: Handover['tenures'] = {};
-  const leave = async ({ role, tenure }: RoleWatch) => {
-    const left = await tenure.handOver();
-    if (left === undefined) await tenure.resign(STOPS);
-    else tenures[role.name] = left;
-  };
-  await Promise.all(seats.map(leave));
-  if (Object.keys(tenures).length > 0) await leaveHandover(paths, { cluster, tenures });
-}
-
-/** What the last run of the agent left of its roles. */
-function createFormerRun(deps: RolesDeps, roles: readonly Role[], time: Time) {
-  let handover: Handover | undefined;
-  let isClean = false;
-  const stopAll = async () => {
-    await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
-    for (const role of roles) {
-      await createEffects({ ...deps, role, address: undefined, time }).stop(0);
-    }
-  };
-  const abandon = async () => {
-    if (handover === undefined) return;
-    handover = undefined;
-    await stopAll();
-  };
-  return {
-    abandon,
-    /** First of all: the roles of a killed agent may be elsewhere by now. */
-    async cleanUp() {
-      if (isClean) return;
-      handover = await takeHandover(deps.paths);
-      if (handover === undefined) await stopAll();
-      isClean = true;
-    },
-    async resume(seats: readonly RoleWatch[], cluster: string | undefined) {
-      if (handover?.cluster !== cluster) return await abandon();
-      for (const { role, tenure } of seats) {
-        const left = handover?.tenures[role.name];
-        if (left === undefined) continue;
-        deps.log.info('role resumed after a restart', { role: role.name, fence: left.fence });
-        tenure.resume(left);
-      }
-      handover = undefined;
-    },
-  };
+/** Without a look at who holds them: they may be elsewhere by now. */
+async function stopAll(deps: RolesDeps, roles: readonly Role[], time: Time): Promise<void> {
+  await Promise.all((await deps.addresses.listHeld()).map((ip) => deps.addresses.release(ip)));
+  for (const role of roles) {
+    await createEffects({ ...deps, role, address: undefined, time }).stop(0);
+  }
 }
 
 function outcomeOf(
@@ -232,7 +191,6 @@ function stateOf(
   return replica === undefined ? own : { ...own, replica };
 }
 
-const STOPS = 'the agent is stopping';
 const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'its next boot' };
 const OTHER_CLUSTER: Obstacle = {
   reason: 'this node is ending the roles of its former cluster',

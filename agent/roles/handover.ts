@@ -2,11 +2,15 @@
  * Roles across a planned restart of the agent. Their units keep running, and the next run goes on with the same key and
  * fence. Other nodes see only a longer lease, and `clusteros-lease@.service` kills the units at its end.
  */
+
 import * as path from 'node:path';
 import * as z from 'zod';
+import { createTurns } from '../engine/turns.ts';
 import { files } from '../host.ts';
+import type { Log } from '../log.ts';
 import { readRecord } from '../own-record.ts';
 import type { Paths } from '../paths.ts';
+import type { RoleHold } from './role-hold.ts';
 
 /** `RestartKillSignal=` of the agent's unit: systemd sends it in place of SIGTERM when a start follows. */
 export const RESTART_SIGNAL = 'SIGUSR2';
@@ -28,22 +32,78 @@ const schema = z.object({
   ),
 });
 
-export type Handover = z.infer<typeof schema>;
+type Left = z.infer<typeof schema>;
 
-/** In `/run`: its times count from this boot. */
-export function leaveHandover(paths: Paths, handover: Handover): Promise<void> {
-  return files.writeVolatile(fileIn(paths), JSON.stringify(handover), 0o600);
+interface Held {
+  readonly role: { readonly name: string };
+  readonly tenure: Pick<RoleHold, 'handOver' | 'resume' | 'resign'>;
 }
 
-/** Once only: an agent that crashes later must not find it again. */
-export async function takeHandover(paths: Paths): Promise<Handover | undefined> {
-  try {
-    return await readRecord(fileIn(paths), MOST_BYTES, schema);
-  } finally {
-    await files.remove(fileIn(paths));
-  }
+interface Handover {
+  /** Before anything else. Without a handover the last run may have been killed: all roles are stopped. */
+  begin(): Promise<void>;
+  /** Once the node may hold roles. @param cluster its UUID */
+  resume(roles: readonly Held[], cluster: string | undefined): Promise<void>;
+  /** Stop what was handed over and is not resumed yet. */
+  abandon(): Promise<void>;
+  /** For the next run. Roles that cannot go on are given back. */
+  leave(roles: readonly Held[], cluster: string | undefined): Promise<void>;
 }
 
-function fileIn({ run }: Paths): string {
-  return path.join(run, 'handover.json');
+export function createHandover(
+  { paths, log }: { readonly paths: Pick<Paths, 'run'>; readonly log: Pick<Log, 'info'> },
+  stopAll: () => Promise<void>,
+): Handover {
+  // Its times count from this boot.
+  const file = path.join(paths.run, 'handover.json');
+  const { exclusive } = createTurns();
+  let pending: Left | undefined;
+  let hasBegun = false;
+
+  /** Once only: an agent that crashes later must not find it again. */
+  const read = async () => {
+    pending ??= await readRecord(file, MOST_BYTES, schema);
+    await files.remove(file);
+  };
+  const abandon = () =>
+    exclusive(async () => {
+      await read();
+      if (pending === undefined) return;
+      pending = undefined;
+      await stopAll();
+    });
+
+  return {
+    abandon,
+    begin: () =>
+      exclusive(async () => {
+        if (hasBegun) return;
+        await read();
+        if (pending === undefined) await stopAll();
+        hasBegun = true;
+      }),
+    async resume(roles, cluster) {
+      if (pending === undefined) return;
+      if (pending.cluster !== cluster) return await abandon();
+      for (const { role, tenure } of roles) {
+        const left = pending.tenures[role.name];
+        if (left === undefined) continue;
+        log.info('role resumed after a restart', { role: role.name, fence: left.fence });
+        tenure.resume(left);
+      }
+      pending = undefined;
+    },
+    async leave(roles, cluster = '') {
+      const left: Left = pending ?? { cluster, tenures: {} };
+      const resigning: Promise<void>[] = [];
+      const leaveOne = async ({ role, tenure }: Held) => {
+        const handed = await tenure.handOver();
+        if (handed === undefined) resigning.push(tenure.resign('the agent is restarting'));
+        else left.tenures[role.name] = handed;
+      };
+      await Promise.all(roles.map(leaveOne));
+      if (Object.keys(left.tenures).length > 0) await files.writeVolatile(file, JSON.stringify(left), 0o600);
+      await Promise.all(resigning);
+    },
+  };
 }

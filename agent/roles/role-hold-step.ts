@@ -149,7 +149,8 @@ function noteBeat(it: Holding, { mod, isWritten, sentMs }: Of<'answer'>, nowMs: 
   const terms = abide(it.terms, provenMs, nowMs);
   const { leaseMs, beatMs, goneAfterMs } = terms.timing;
   const change = Math.sign(leaseMs - it.terms.timing.leaseMs);
-  const next = but({ ...it, terms }, { mod, provenMs, beat: change < 0 ? 'guard' : provenMs + beatMs });
+  const dueMs = terms.wanted.leaseMs > terms.toldMs ? nowMs : provenMs + beatMs;
+  const next = but({ ...it, terms }, { mod, provenMs, beat: change < 0 ? 'guard' : dueMs });
   const prove = { kind: 'prove', fence, endsMs: provenMs + goneAfterMs } as const;
   return change === 0 ? [next, prove] : [next, prove, { kind: 'guard', leaseMs }];
 }

@@ -176,7 +176,7 @@ function createExecutor(
         starting.abort();
         return { kind: 'stopped', why: action.why, isGone: await settled(effects.stop(action.deadlineMs)) };
       case 'release':
-        // It is tried again when the watch shows the key; at worst its lease runs out.
+        // It is retried when the watch shows the key; at worst its lease runs out.
         await settled(key.remove(action.fence));
         if (action.cause === undefined) return undefined;
         ended(action.cause.reason, action.cause.end);

@@ -44,7 +44,7 @@ export function createRoleLease({ file, address, addresses, failed }: RoleLeaseD
         if (endsMs > 0) await files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644);
       })
       // Before the start there is no folder and no reader.
-      .catch((error) => failed(error, 'file.', 'disk.full'));
+      .catch((error) => failed(error, 'file.'));
 
   return {
     get fence() {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { rank } from '../workloads/rank.ts';
 
 export interface Candidates {
   readonly role: string;
@@ -48,20 +48,4 @@ export function apartMs(
   holders: readonly { readonly role: string; readonly id: string }[],
 ): number {
   return holders.some(({ role, id }) => id === me && apart.includes(role)) ? LONGEST_MS + OTHERS_FROM_MS : 0;
-}
-
-/** Asked for every node at every beat of every role. */
-const ranks = new Map<string, string>();
-const MOST_RANKS = 10_000;
-
-/** The place of a node among others for this role or workload: the same on every node, another for each role. */
-export function rank(role: string, id: string): string {
-  const name = `${role}\0${id}`;
-  let found = ranks.get(name);
-  if (found === undefined) {
-    found = createHash('sha256').update(name).digest('hex');
-    if (ranks.size >= MOST_RANKS) ranks.clear();
-    ranks.set(name, found);
-  }
-  return found;
 }

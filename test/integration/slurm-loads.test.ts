@@ -127,10 +127,12 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
       await shows(on, ['srun', 'hostname'], /node/);
       const before = await controllerOn(holder);
       const burst = submit(on, { prefix: 'through', count: 40, seconds: 0, pauseSeconds: 0.3 });
+      const addresses = holder.exec(['timeout', '20', 'ip', 'monitor', 'address']);
       await holder.must(['systemctl', 'restart', 'node-agent']);
       await shows(holder, ['journalctl', '--unit=node-agent'], /role resumed.*slurm-controller/);
       const { accepted, refusals } = await burst;
       assert.deepEqual(refusals, []);
+      assert.doesNotMatch((await addresses).stdout, /Deleted.* 10\.42\.255\.2/);
       await eachRanOnce(cluster.machines, accepted, on);
       assert.equal(await controllerOn(holder), before);
       const held = await sbatch(on, '--hold');

@@ -17,6 +17,7 @@ import {
 
 /** There while the database reads its dump and its logs, and for a minute more; see image-layers/accounting.ts. */
 const STARTING = '/run/mysqld/starting';
+export const DATABASE_UNIT = 'role-slurm-database';
 const LOOK_MS = 10_000;
 
 /**
@@ -43,7 +44,7 @@ export const slurmAccounting: Role = {
     await files.writeVolatile(clientFile(context), renderClientConf(clusterNameOf(context), address), 0o640);
   },
   units: ({ fence }) => [
-    { name: 'role-slurm-database', argv: ['/usr/lib/clusteros/slurm-database'], configDigest: fence },
+    { name: DATABASE_UNIT, argv: ['/usr/lib/clusteros/slurm-database'], configDigest: fence },
     { name: `role-${ACCOUNTING}`, argv: [ACCOUNTING_PROGRAM, '-D'], configDigest: fence },
   ],
   async tend(context, signal) {

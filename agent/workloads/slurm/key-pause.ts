@@ -10,6 +10,8 @@ interface KeyPause {
   /** @returns whether the keys may change, as far as this node goes */
   hear(change: KeyChange): boolean;
   isOn(): boolean;
+  /** The keys are changing. */
+  isDue(): boolean;
   /** slurmctld runs here from now on, until the signal. */
   begin(signal: AbortSignal): void;
   /** Do what there is to do until the keys change, which aborts its signal; then stop slurmctld until they have. */
@@ -44,6 +46,7 @@ export function createKeyPause(): KeyPause {
       return change.phase !== 'distribute' || !runs || isSpent;
     },
     isOn: () => isOn,
+    isDue,
     begin(signal) {
       held = signal;
     },
