@@ -68,7 +68,7 @@ test('another seat in the same Kubernetes sets the database aside; volumes stay'
   assert.equal(read('k3s/server/db/made'), 'the second');
 });
 
-test('a restore that fails is tried again, and the database of before stays aside', (t) => {
+test('a restore that fails is retried, and the database of before stays aside', (t) => {
   const { start, read, write } = machine(t);
   start('kube-a');
   write('k3s/server/db/made', 'the first');

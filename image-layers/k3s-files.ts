@@ -10,6 +10,9 @@ export const K3S_FOLDER = '/usr/lib/clusteros/k3s';
 /** Who may use kubectl, besides root. */
 export const [, KUBECTL_GROUP] = SYSTEM_GROUPS;
 
+/** Nobody checks the server that the rule names any more. */
+const REMOVE_BALANCE = `ExecStopPost=-/usr/sbin/nft "add table ${BALANCE_TABLE}; delete table ${BALANCE_TABLE}"`;
+
 const unit = (kind: 'server' | 'agent', summary: string): LayerFile => ({
   path: `/etc/systemd/system/clusteros-node-k3s-${kind}.service`,
   mode: 0o644,
@@ -23,6 +26,7 @@ StartLimitIntervalSec=0
 [Service]
 EnvironmentFile=/run/clusteros/units/node-k3s-${kind}.env
 ExecStart=${K3S_FOLDER}/start $ARGUMENTS
+${REMOVE_BALANCE}
 Restart=no
 KillMode=process
 TimeoutStopSec=30
@@ -55,6 +59,7 @@ evictionHard: { memory.available: "5%" }
     text: `[Service]
 # It puts archives of container images where k3s finds them.
 ReadWritePaths=-/var/lib/rancher
+${REMOVE_BALANCE}
 `,
   },
   {

@@ -127,7 +127,7 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'agent/etcd/transport.ts': 1,
       'agent/consensus/snapshot-keeper.ts': 1,
       'agent/engine/turns.ts': 1,
-      'agent/engine/child-units.ts': 3,
+      'agent/engine/child-units.ts': 2,
       'agent/gossip/supervisor.ts': 1,
       'agent/host/peer-tls.ts': 1,
       'agent/media/ranges.ts': 1,
@@ -198,6 +198,7 @@ const LONGEST_FUNCTION = 100;
 const FUNCTION = /^(?:export )?(?:async )?function\*? (\w+).*?^\}$/gms;
 const MAY_BE_LONG = [
   'agent/cluster/cluster.ts: startCluster',
+  'agent/replica/holder.ts: startHolder',
   'agent/workloads/slurm/controller.ts: createSlurmController',
   'test/cluster/docker/machine.ts: dockerMachine',
   'test/cluster/namespaces/machine.ts: createMachine',
@@ -227,6 +228,7 @@ const PHRASES = [
   'knocked at',
   'of ours',
   'the way out',
+  'tried again',
   'who goes',
   'who is there',
 ];

@@ -113,7 +113,12 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     onRefusal: (address, reason) => discovery.refusals.record(address, 'gossip', reason),
     refused: () => new Set(store.get('registry')?.evicted ?? []),
   });
-  const mesh = createMesh({ paths, units, portsOf: (settings) => portTable(settings, installed(WORKLOADS)) });
+  const mesh = createMesh({
+    paths,
+    units,
+    services: installed(ROLES),
+    portsOf: (settings) => portTable(settings, installed(WORKLOADS)),
+  });
   const consensus = createConsensus({
     paths,
     log,

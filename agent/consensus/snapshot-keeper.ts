@@ -78,7 +78,7 @@ export function createSnapshotKeeper(
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       failures += 1;
-      // Also after one that an operator wanted: the condition says that it is tried again.
+      // Also after one that an operator wanted: the condition says that it is retried.
       dueMs &&= Math.min(dueMs, lookedMs + RETRY_MS);
       if (failures >= TOLD_AFTER) seen = { ...seen, failed: reason };
       const severity = failures === TOLD_AFTER ? 'warning' : 'info';

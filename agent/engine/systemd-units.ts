@@ -77,7 +77,8 @@ export function systemdUnits(run: string): Units {
       await systemctl('reset-failed', name);
     },
 
-    async observe(name) {
+    async observe(name, more) {
+      if (more === 'lines') return { ...(await units.observe(name)), lastLines: await journal(name) };
       const known = alive.get(name);
       if (known !== undefined && children.isRunning(known)) {
         return { state: 'running', pid: known.pid, configDigest: known.configDigest, lastLines: [] };

@@ -12,7 +12,8 @@ export interface Units {
   start(spec: UnitSpec): Promise<void>;
   /** SIGTERM, then SIGKILL after the time; settles when it is gone. Stopping what does not run is fine. */
   stop(name: UnitName, timeoutMs: number): Promise<void>;
-  observe(name: UnitName): Promise<UnitState>;
+  /** @param more `lines`: the last lines also of a program that runs, which may cost a process */
+  observe(name: UnitName, more?: 'lines'): Promise<UnitState>;
   /** To the main process alone. @returns false when it does not run, or is still starting: it would end */
   signal(name: UnitName, signal: UnitSignal): Promise<boolean>;
 }

@@ -4,6 +4,7 @@ import { selfIn } from '../engine/self.ts';
 import { AgentError } from '../errors.ts';
 import { files, inPlace, network } from '../host.ts';
 import { shortHash } from '../identity/identity.ts';
+import { serviceAddress } from './address.ts';
 import { type HostEntry, withBlock } from './hosts-block.ts';
 import { hostsOf } from './node-names.ts';
 
@@ -11,8 +12,13 @@ const LIMIT = 4 * 1024 * 1024;
 const VERIFY_MS = 30_000;
 const REST_MS = 500;
 
-/** Makes every node's name known on this one, by the hosts file. */
-export function namesController(hosts: string): Controller {
+export interface Service {
+  readonly hostName?: string;
+  readonly serviceAddress?: number;
+}
+
+/** Makes the name of every node and service known on this one, by the hosts file. */
+export function namesController(hosts: string, services: readonly Service[] = []): Controller {
   return {
     name: 'names',
     inputs: ['facts', 'clusterKey', 'cards', 'registry', 'mesh'],
@@ -24,8 +30,13 @@ export function namesController(hosts: string): Controller {
       const own = { id: identity.id, name: nodeName(settings.name, network.hostname(), shortHash(identity)) };
       const entries = hostsOf(own, view);
       if (entries === undefined) return {};
+      const named = services.flatMap(({ hostName: name, serviceAddress: number }) =>
+        name === undefined || number === undefined || entries.some((node) => node.name === name)
+          ? []
+          : { name, address: serviceAddress(settings.mesh.range, number) },
+      );
       try {
-        await writeHosts(hosts, entries);
+        await writeHosts(hosts, [...entries, ...named]);
         return { againMs: VERIFY_MS, restMs: REST_MS };
       } catch (error) {
         if (!(error instanceof AgentError)) throw error;

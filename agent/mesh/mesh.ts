@@ -5,7 +5,7 @@ import type { Units } from '../engine/units.ts';
 import { files } from '../host.ts';
 import type { Paths } from '../paths.ts';
 import { meshController } from './controller.ts';
-import { namesController, writeHosts } from './hosts-file.ts';
+import { namesController, type Service, writeHosts } from './hosts-file.ts';
 import { look } from './interface.ts';
 import { knownHostsController, knownHostsFile } from './known-hosts.ts';
 import { madeInterface } from './made-interface.ts';
@@ -38,12 +38,13 @@ interface MeshDomain {
 interface MeshDeps {
   readonly paths: Paths;
   readonly units: Units;
+  readonly services?: readonly Service[];
   /** What a node with these settings listens on. */
   readonly portsOf: (settings: Settings) => readonly Port[];
 }
 
 /** The encrypted network of the nodes: interface, names, firewall. */
-export function createMesh({ paths, units, portsOf }: MeshDeps): MeshDomain {
+export function createMesh({ paths, units, portsOf, services }: MeshDeps): MeshDomain {
   let current: { name: string; speaker: Wireguard } | undefined;
   const speakerFor = (name: string): Wireguard => {
     if (current?.name !== name) current = { name, speaker: createWireguard(paths.run, name, units) };
@@ -56,7 +57,7 @@ export function createMesh({ paths, units, portsOf }: MeshDeps): MeshDomain {
   return {
     controllers: [
       meshController(paths.state, speakerFor),
-      namesController(paths.hosts),
+      namesController(paths.hosts, services),
       knownHostsController(paths),
       firewallController(portsOf),
     ],

@@ -28,7 +28,7 @@ export const UNLIMITED = Number.POSITIVE_INFINITY;
 
 /** A path may change while its endpoint stays. */
 const CHECK_MS = 60_000;
-/** A size that failed is tried again after so long: with it the mesh stands still for some seconds if it fails. */
+/** A size that failed is retried after so long: with it the mesh stands still for some seconds if it fails. */
 const FORGET_MS = 6 * 3_600_000;
 /** Of one pass: each is a few datagrams a minute. */
 const CHECKS_AT_ONCE = 4;

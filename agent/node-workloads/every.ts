@@ -166,6 +166,7 @@ function contextOf(deps: EveryDeps, view: View, isDraining: () => boolean): Node
       const key = view.get('clusterKey');
       return key && keyInForce(key);
     },
+    lastLines: async (unit) => (await deps.units.observe(unit, 'lines')).lastLines,
     ask: deps.ask,
     keep: deps.keep,
     signal: deps.units.signal,

@@ -96,7 +96,7 @@ export function createNodeUnits({ units, started, log, nowMs, mayStart }: NodeUn
   };
 }
 
-/** It is tried again with the next end when it fails: nothing depends on it. */
+/** It is retried with the next end when it fails: nothing depends on it. */
 async function runToEnd(units: Pick<Units, 'start' | 'stop' | 'observe'>, unit: NodeUnit): Promise<void> {
   const untilMs = clock.monotonicMs() + CLEAN_UP_MS;
   await units.start(unit);

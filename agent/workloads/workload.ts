@@ -50,6 +50,8 @@ export interface Role extends Common {
   readonly placement: 'holder';
   /** 1 is 10.42.255.1: an address of the mesh that is wherever the role is. */
   readonly serviceAddress?: number;
+  /** Of that address in /etc/hosts, unless a node has this name. */
+  readonly hostName?: string;
   /** A folder whose content moves to the next holder, even after the loss of this machine; see `replica/`. */
   readonly state?: StateFolder;
   /** A workload that must run on a node before it takes the role. */
@@ -172,6 +174,8 @@ export interface NodeContext {
   readonly paths: Paths;
   /** All that the agent knows, as of this pass. */
   readonly view: Pick<View, 'get'>;
+  /** The end of the output of a unit. */
+  lastLines(unit: NodeUnit['name']): Promise<readonly string[]>;
   /** The machine is about to shut down. */
   isDraining(): boolean;
   /** The one in force; absent on a node that has none yet. */

@@ -13,7 +13,7 @@ export interface FileDigest {
 /**
  * SHA-256 in hexadecimal, and the size.
  *
- * @param mayHaveGrown is asked at the end of the file
+ * @param mayHaveGrown called at the end of the file
  * @throws OperatorError `file.unreadable`
  */
 export async function digestOf(file: string, mayHaveGrown = async () => false): Promise<FileDigest> {

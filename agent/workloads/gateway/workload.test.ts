@@ -19,6 +19,7 @@ function contextOf(t: TestContext, expose: object, resources: object = {}): Node
   };
   const known = new Map<string, unknown>(Object.entries({ ownCard, ...resources }));
   return {
+    lastLines: async () => [],
     isDraining: () => false,
     ...{ me: 'me', address: '10.42.0.1', selfArgv: ['/bin/node-agent'], paths },
     settings: settingsSchema.parse({ expose }),

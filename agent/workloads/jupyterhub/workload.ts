@@ -26,6 +26,7 @@ export function createJupyterhub(): Role {
       { port: HUB_PORT, protocol: 'tcp', audience: 'mesh', summary: 'API of JupyterHub, for notebooks' },
     ],
     serviceAddress: JUPYTER.address,
+    hostName: 'jupyter',
     // Its commands have the configuration of SLURM from there.
     requires: 'slurm-node',
     state: { folder: ROLE },

@@ -1,11 +1,15 @@
 import { ownCardOf } from '../../discovery/own-card.ts';
 import { expected } from '../../errors.ts';
+import { tcp } from '../../host.ts';
 import type { NodeWorkload } from '../workload.ts';
 import { createAccess } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
 import { type Membership, markOf, mayStart, membershipOf, placesIn } from './membership.ts';
 import { runsPods } from './runs-pods.ts';
 import { SERVER, seatsIn } from './seats.ts';
+import { whyWaiting } from './waiting.ts';
+
+const ANSWER_MS = 2_000;
 
 /** Runs pods on every node that is no server; servers run them too. */
 export function createK3sAgent(): NodeWorkload {
@@ -23,6 +27,10 @@ export function createK3sAgent(): NodeWorkload {
       await keepAccess(context, placesIn(context.paths)).catch((error) => expected(error, 'file.', 'disk.'));
       return found;
     },
+    // The kubelet starts once a server has accepted the node.
+    ready: async (context) =>
+      (await tcp.refusal('127.0.0.1', PORTS.kubeletHealth, ANSWER_MS)) === undefined ||
+      whyWaiting(context, 'agent', 'its kubelet does not run yet'),
     ports: () => [
       { port: PORTS.kubelet, protocol: 'tcp', audience: 'mesh', summary: 'kubelet', forPods: true },
       { port: PORTS.vxlan, protocol: 'udp', audience: 'mesh', summary: 'network of pods (VXLAN)' },

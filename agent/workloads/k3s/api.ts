@@ -5,15 +5,15 @@ import { expected } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import { until } from '../until.ts';
 import type { Role, RoleContext } from '../workload.ts';
-import { API_ADDRESS, K3S } from './config.ts';
+import { API_ADDRESS, K3S, NAME } from './config.ts';
 import { createKube, type Kube } from './kube.ts';
 import type { KubeNode } from './kube-answers.ts';
 import { followLabels } from './labels.ts';
 import { placesIn } from './membership.ts';
 import {
   type Found,
+  isServerReady,
   newSeats,
-  ownServerIn,
   planSeats,
   SERVER,
   type Seats,
@@ -22,7 +22,7 @@ import {
   serversIn,
   situationIn,
 } from './seats.ts';
-import { createLasting, isDown, summaryOf, troubleWith } from './summary.ts';
+import { createLasting, isDown, SERVER_LABEL, summaryOf, troubleWith } from './summary.ts';
 
 const LOOK_MS = 10_000;
 
@@ -43,9 +43,10 @@ export function createK3sApi(kubeIn = createKube): Role {
     placement: 'holder',
     program: K3S,
     serviceAddress: API_ADDRESS,
+    hostName: NAME,
     requires: SERVER,
     units: () => [],
-    health: async ({ view }) => ownServerIn(view),
+    health: async (context) => isServerReady(context.view) || kubeOf(context).ready(),
     conditions: () => trouble,
     async tend(context, signal) {
       trouble = [];
@@ -125,7 +126,8 @@ async function followSeats(
   situation: Omit<Situation, 'servers'>,
   nodes: readonly KubeNode[],
 ): Promise<void> {
-  const { leaves, come } = planSeats({ ...situation, servers: Object.keys(seats.servers) });
+  const joined = nodes.filter(({ labels }) => SERVER_LABEL in labels).flatMap(({ id }) => id ?? []);
+  const { leaves, come } = planSeats({ ...situation, servers: Object.keys(seats.servers) }, joined);
   if (leaves !== undefined) {
     // Its place in the etcd of Kubernetes goes with it, and only then another one may come.
     for (const { name, id } of nodes) if (id === leaves) await kube.removeNode(name);

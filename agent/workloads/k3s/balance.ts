@@ -5,12 +5,12 @@
 import { allCardsOf } from '../../discovery/own-card.ts';
 import { expected } from '../../errors.ts';
 import { nft } from '../../mesh/nftables.ts';
-import { rank } from '../../roles/turn.ts';
+import { rank } from '../rank.ts';
 import type { NodeContext } from '../workload.ts';
 import { apiAddress, BALANCE_TABLE, PORTS } from './config.ts';
 import { connectionTo } from './kube-connection.ts';
 import { placesIn } from './membership.ts';
-import { ownServerIn, serversIn } from './seats.ts';
+import { isServerReady, serversIn } from './seats.ts';
 
 /** Whether the server with this address answers the request with 200. */
 type Probe = (address: string, resource: '/readyz' | '/ping') => Promise<boolean>;
@@ -34,7 +34,7 @@ export function createBalance() {
           (await connection.ask('GET', resource).catch((error) => expected(error, 'k3s.')))?.status === 200
         );
       };
-      const isServer = ownServerIn(context.view) === true;
+      const isServer = isServerReady(context.view);
       const server = isServer ? context.address : await chooseServer(serversFor(context), probe);
       if (loaded !== undefined && loaded.server === server) return;
       await nft(['-f', '-'], renderRule(apiAddress(context.settings), server), signal);
@@ -61,7 +61,7 @@ export async function chooseServer(servers: readonly string[], probe: Probe): Pr
 function serversFor({ view, me }: NodeContext): readonly string[] {
   const isGone = (id: string) =>
     view.get('gossip')?.members.some((it) => it.id === id && it.status !== 'alive');
-  const seated = serversIn(view).filter((id) => !isGone(id));
+  const seated = serversIn(view).filter((id) => id !== me && !isGone(id));
   return allCardsOf(view)
     .filter(({ id }) => seated.includes(id))
     .toSorted((one, other) => (rank(me, one.id) < rank(me, other.id) ? -1 : 1))

@@ -16,7 +16,13 @@ export const API_ADDRESS = 3;
 export const BALANCE_TABLE = 'ip clusteros-k3s';
 /** In the certificate of every server. */
 export const NAME = 'k3s';
-export const PORTS = { api: 6443, kubelet: 10250, vxlan: 8472, etcd: '2379-2380' } as const;
+export const PORTS = {
+  api: 6443,
+  kubelet: 10250,
+  kubeletHealth: 10248,
+  vxlan: 8472,
+  etcd: '2379-2380',
+} as const;
 /** k3s's own range of the pods is that of the mesh. */
 const RANGES = { pods: '10.44.0.0/16', services: '10.43.0.0/16', dns: '10.43.0.10' } as const;
 export const SERVICES = RANGES.services;

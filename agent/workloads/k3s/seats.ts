@@ -105,16 +105,22 @@ const REPLACED_MS = 10 * 60_000;
  * no candidate any more, so that a change of the voters moves no database. A dead one blocks every new one (k3s 1.34: its
  * etcd takes no member while another is unhealthy), so it leaves first; but only when somebody can take its place, or when
  * it never returns. Pure.
+ *
+ * @param joined servers that are members of that etcd; another one waits for the dead like a new one
  */
-export function planSeats({ servers, candidates, members, silentMs }: Situation): {
+export function planSeats(
+  { servers, candidates, members, silentMs }: Situation,
+  joined = servers,
+): {
   readonly leaves?: string;
   readonly come: readonly string[];
 } {
   const isAlive = (id: string) => members.has(id) && silentMs(id) === undefined;
   const spare = candidates.filter((id) => !servers.includes(id) && isAlive(id));
+  const isAwaited = spare.length > 0 || servers.some((id) => isAlive(id) && !joined.includes(id));
   const isLost = (id: string) => {
     if (!members.has(id)) return true;
-    if (isAlive(id) || spare.length === 0) return false;
+    if (isAlive(id) || !isAwaited) return false;
     return !candidates.includes(id) || (silentMs(id) ?? 0) >= REPLACED_MS;
   };
   const leaves = servers.length > 1 ? servers.find(isLost) : undefined;
@@ -124,8 +130,7 @@ export function planSeats({ servers, candidates, members, silentMs }: Situation)
   return { come: spare.slice(0, Math.max(0, wanted - servers.length)) };
 }
 
-/** Whether the server on this node was ready in the last pass, or why not. Pure. */
-export function ownServerIn(view: Pick<View, 'get'>): true | string {
-  const own = view.get('workloads')?.find(({ name }) => name === SERVER);
-  return own?.state === 'running' || (own?.reason ?? `${SERVER} does not run here`);
+/** Whether the server on this node was ready in the last pass. Pure. */
+export function isServerReady(view: Pick<View, 'get'>): boolean {
+  return view.get('workloads')?.find(({ name }) => name === SERVER)?.state === 'running';
 }

@@ -20,6 +20,7 @@ import {
 } from './membership.ts';
 import { runsPods } from './runs-pods.ts';
 import { candidatesIn, SERVER, type Seats, seatsIn } from './seats.ts';
+import { whyWaiting } from './waiting.ts';
 
 /** The first server may take minutes to unpack and to begin. If it never answers, another node begins. */
 const BEGINS_MS = 10 * 60_000;
@@ -44,16 +45,7 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
   let own: { readonly membership: Membership; readonly seats: Seats; readonly address: string } | undefined;
   let awaited = { cluster: '', sinceMs: 0 };
   let self = '';
-
-  /** Nobody has begun one, or who was to begin is gone. @param revision of the record that this replaces */
-  async function begin({ view, me, keep, paths }: NodeContext, revision: string): Promise<Obstacle> {
-    if (!candidatesIn(view).includes(me) || !view.get('consensus')?.quorum) return BEGINS;
-    const [cluster, seat] = [random(8), random(8)];
-    // First on the disk: a seat whose node has no tokens would never be taken.
-    await keepMembership(paths, { cluster, seat, agentToken: random(32), serverToken: random(32) });
-    await keep(SERVER, { cluster, servers: { [me]: seat }, begun: false } satisfies Seats, revision);
-    return BEGINS;
-  }
+  const begin = createBeginning();
 
   function isAbandoned({ cluster, begun, servers }: Seats, { get }: NodeContext['view']): boolean {
     if (begun) return false;
@@ -100,7 +92,8 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
       const { snapshot } = membership;
       return [k3sUnit('server', placesIn(paths), markOf(membership), [name, address], snapshot)];
     },
-    async ready({ paths }) {
+    async ready(context) {
+      const { paths } = context;
       kube ??= kubeIn(placesIn(paths).data);
       const answer = await kube.ready();
       if (answer === true) {
@@ -111,8 +104,7 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
         }
         return true;
       }
-      const endedBy = 'usually a minute; else see journalctl -u clusteros-node-k3s-server';
-      return { reason: `Kubernetes is starting here: ${answer}`, endedBy };
+      return whyWaiting(context, 'server', answer);
     },
     async isUsed(paths) {
       if ((await readMembership(paths)) === undefined || own?.seats.begun === false) return false;
@@ -133,6 +125,27 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
         () => self,
       ),
     },
+  };
+}
+
+/** Nobody has begun a Kubernetes, or who was to begin is gone. The result takes the revision of the record that it replaces. */
+function createBeginning(): (context: NodeContext, revision: string) => Promise<Obstacle> {
+  /** A node that has not seen its own record yet proposes again, and must keep the tokens of that record. */
+  const proposals = new Map<string, Membership & { readonly seat: string }>();
+  return async ({ view, me, keep, paths }, revision) => {
+    const consensus = view.get('consensus');
+    if (!candidatesIn(view).includes(me) || !consensus?.quorum) return BEGINS;
+    const proposal = proposals.getOrInsertComputed(`${consensus.genesis?.uuid} ${revision}`, () => ({
+      cluster: random(8),
+      seat: random(8),
+      agentToken: random(32),
+      serverToken: random(32),
+    }));
+    // First on the disk: a seat whose node has no tokens would never be taken.
+    await keepMembership(paths, proposal);
+    const { cluster, seat } = proposal;
+    await keep(SERVER, { cluster, servers: { [me]: seat }, begun: false } satisfies Seats, revision);
+    return BEGINS;
   };
 }
 

@@ -32,7 +32,14 @@ test('what does not run is in the summary with its reason, and in the numbers', 
     summary,
     '1 of 2 nodes ready, 1 server; n2 is not ready: cni plugin not initialized; pods not running: 2 CrashLoopBackOff, 1 Pending',
   );
-  assert.deepEqual(numbers, { nodes: 2, nodes_ready: 1, servers: 1, pods: 4, pods_running: 1 });
+  assert.deepEqual(numbers, {
+    nodes: 2,
+    nodes_ready: 1,
+    servers: 1,
+    servers_ready: 1,
+    pods: 4,
+    pods_running: 1,
+  });
 
   const many = new Map(Array.from({ length: 9 }, (_, at) => [`${at}`.repeat(63), 'x'.repeat(300)]));
   assert.ok(summaryOf({ ...work, notReady: many }).summary.length <= 200, 'the registry takes no longer one');

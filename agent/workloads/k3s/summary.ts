@@ -13,7 +13,7 @@ export interface Work {
 }
 
 /** Kubernetes gives it to a server that has joined. After a restore, former servers still have it (k3s 1.34). */
-const SERVER_LABEL = 'node-role.kubernetes.io/control-plane';
+export const SERVER_LABEL = 'node-role.kubernetes.io/control-plane';
 /** So that more than one fits into a report. */
 const [MOST_NAMED, REASON_LENGTH] = [2, 60];
 const ENDED = ['Completed', 'Succeeded', 'Terminating'];
@@ -21,7 +21,8 @@ const ENDED = ['Completed', 'Succeeded', 'Terminating'];
 /** Kubernetes in a line, and in numbers for Prometheus. What does not run is named with its reason. Pure. */
 export function summaryOf({ nodes, seated, notReady, pods }: Work): Omit<RoleReport, 'fence'> {
   const ready = nodes.filter(({ isReady }) => isReady).length;
-  const servers = nodes.filter(({ id = '', labels }) => SERVER_LABEL in labels && seated.includes(id)).length;
+  const members = nodes.filter(({ id = '', labels }) => SERVER_LABEL in labels && seated.includes(id));
+  const [servers, serversReady] = [members.length, members.filter(({ isReady }) => isReady).length];
   const wanted = pods.filter(({ status }) => !ENDED.includes(status));
   const down = wanted.filter(isDown);
   const counts = new Map<string, number>();
@@ -30,13 +31,14 @@ export function summaryOf({ nodes, seated, notReady, pods }: Work): Omit<RoleRep
   const named = [...notReady].slice(0, MOST_NAMED);
   const parts = [
     `${ready} of ${nodes.length} nodes ready, ${servers} server${servers === 1 ? '' : 's'}`,
+    ...(serversReady === servers ? [] : [`their etcd has ${serversReady} of ${servers} members`]),
     ...named.map(([name, reason]) => `${name} is not ready: ${reason.slice(0, REASON_LENGTH)}`),
     ...(down.length === 0 ? [] : [`pods not running: ${states.join(', ')}`]),
   ];
   return {
     summary: parts.join('; ').slice(0, WORDS_LIMIT),
     numbers: {
-      ...{ nodes: nodes.length, nodes_ready: ready, servers },
+      ...{ nodes: nodes.length, nodes_ready: ready, servers, servers_ready: serversReady },
       ...{ pods: wanted.length, pods_running: wanted.length - down.length },
     },
   };

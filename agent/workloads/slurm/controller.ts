@@ -91,6 +91,7 @@ export function createSlurmController(): Role {
       { port: PORTS.controller, protocol: 'tcp', audience: 'mesh', summary: 'queue (slurmctld)' },
     ],
     serviceAddress: CONTROLLER_ADDRESS,
+    hostName: 'slurm',
     requires: 'munge',
     state: {
       folder: STATE,
@@ -133,7 +134,7 @@ export function createSlurmController(): Role {
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);
       }
     },
-    needsAgent: () => crash !== undefined,
+    needsAgent: () => crash !== undefined || pause.isDue(),
     keyChanges: pause.hear,
     conditions: configuration.conditions,
     health: async ({ address = '' }) => pause.isOn() || answers('slurmctld', address, PORTS.controller),

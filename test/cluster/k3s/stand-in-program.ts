@@ -4,10 +4,12 @@
  * when (`store.ts`), and snapshots (`snapshot.ts`). Started as
  * `k3s server|agent --config FILE [--cluster-reset-restore-path=FILE] [--cluster-reset]`.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import * as https from 'node:https';
+import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as path from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -264,9 +266,11 @@ async function main(): Promise<void> {
     serve();
   }
   const target = kind === 'server' ? '127.0.0.1' : new URL(config.server ?? '').hostname;
+  const kubelet = createServer((socket) => socket.destroy());
   for (;;) {
     const node = { password, labels, heardMs: Date.now() };
     const answered = await call(target, { token, change: { kind: 'heartbeat', name, node } }, 4 * CALL_MS);
+    if (answered?.status === 200 && !kubelet.listening) kubelet.listen(10248, '127.0.0.1');
     if (answered?.status !== 200) {
       process.stderr.write(
         `level=info msg="Waiting to retrieve agent configuration: ${answered?.body ?? 'no answer'}"\n`,

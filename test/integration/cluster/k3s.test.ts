@@ -164,6 +164,48 @@ test('Kubernetes outlives its servers, as long as one node has its data', { skip
   });
 });
 
+test('a worker says why k3s refuses it, takes a new name, and can be left out', {
+  skip: depth('changes of a worker of Kubernetes', 3),
+}, async (t) => {
+  const seed = { key: newKey(), nodeYaml: 'consensus: { expect: 2 }\n' };
+  await withCluster(t, { hosts: 2, seed, ...k3sHosts() }, async ({ machines }) => {
+    await formCluster(machines);
+    await summary(machines, '2 of 2 nodes ready, 1 server');
+    const server = await holderOf(machines, ROLE);
+    const worker = machines.find((machine) => machine !== server) ?? assert.fail();
+    const k3s = async () =>
+      (await worker.exec(['pgrep', '--full', '(k3s|stand-in-program.ts) agent'])).stdout;
+    assert.match(await worker.must(['getent', 'hosts', 'k3s']), /^10\.42\.255\.3 /);
+
+    const before = await k3s();
+    assert.notEqual(before, '');
+    await worker.stopAgent();
+    await worker.startAgent();
+    await summary(machines, '2 of 2 nodes ready, 1 server');
+    assert.equal(await k3s(), before, 'a restart of the agent leaves k3s alone');
+
+    await worker.must(['rm', `${worker.paths.state}/../rancher/etc/node/password`]);
+    await worker.must(['kill', ...before.trim().split('\n')]);
+    const namesRemedy = ({ workloads = [] }: StatusDocument) =>
+      workloads.some(({ endedBy }) => endedBy?.includes('kubectl delete node'));
+    await worker.until('it says that its password is refused', namesRemedy, SOON.deadlineMs);
+
+    await worker.setSeed({ ...seed, nodeYaml: 'name: renamed\n' });
+    const isRenamed = async () => (await askApi(server, '/api/v1/nodes')).includes('"renamed"');
+    await eventually('Kubernetes has the new name', isRenamed, SOON);
+    await summary(machines, '2 of 2 nodes ready, 1 server');
+
+    await worker.setSeed({
+      ...seed,
+      nodeYaml: 'name: renamed\nworkloads: { k3s-agent: { enabled: false } }\n',
+    });
+    const isClean = async () =>
+      (await k3s()) === '' &&
+      !/flannel|clusteros-k3s/.test(await worker.must(['sh', '-c', 'ip link; nft list tables']));
+    await eventually('nothing of k3s runs there', isClean, SOON);
+  });
+});
+
 /** First the cluster, then its Kubernetes: as the conditions say. */
 async function rebuild(machine: Machine): Promise<void> {
   const orders = [

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
+import { randomFrom } from '../../../testing/random.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
 import { IDS, scene, sceneCard } from '../../../testing/snapshot.ts';
 import type { NodeContext, NodeUnit } from '../../workload.ts';
@@ -47,7 +48,15 @@ function servers(t: TestContext) {
     const node = nodes[index] ?? assert.fail();
     if (!isBehind) node.seen.record = record;
     const { id: me, paths, get } = node;
-    const context = { me, address: `10.42.0.${index + 1}`, paths, view: { get }, keep, ask: ask(me) };
+    const context = {
+      me,
+      address: `10.42.0.${index + 1}`,
+      paths,
+      view: { get },
+      keep,
+      ask: ask(me),
+      lastLines: async () => [],
+    };
     const wanted = await node.workload.units(context as unknown as NodeContext);
     await node.workload.ready?.(context as unknown as NodeContext);
     return 'reason' in wanted ? wanted.reason : ((wanted as readonly NodeUnit[])[0]?.argv.join(' ') ?? '');
@@ -95,5 +104,21 @@ test('after a restore the servers join the restored one, and none that still run
     const mark = `${cluster}-${next[nodes[index]?.id ?? '']}`;
     assert.match(await pass(index), new RegExp(`${mark} server`));
     assert.equal((await readMembership(nodes[index]?.paths ?? first.paths))?.joined, '10.42.0.1');
+  }
+});
+
+test('however voters race and lag behind, one of them begins a Kubernetes', async (t) => {
+  const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
+  const random = randomFrom(seed);
+  for (let round = 0; round < 50; round += 1) {
+    const { pass } = servers(t);
+    const wanted: string[] = [];
+    for (let step = 0; step < 5; step += 1) {
+      const isCalm = step >= 3;
+      const racing = [0, 1, 2].filter(() => isCalm || random.next() < 0.7);
+      wanted.push(...(await Promise.all(racing.map((index) => pass(index, !isCalm && random.next() < 0.5)))));
+    }
+    const started = new Set(wanted.filter((line) => line.includes('server --config')));
+    assert.equal(started.size, 1, `seed ${seed}, round ${round}`);
   }
 });
