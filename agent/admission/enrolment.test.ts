@@ -38,7 +38,7 @@ async function startNode(t: TestContext, text = TEXT) {
   const controller = enrolmentController({
     state: paths.state,
     call: guest.channel.call,
-    hints: () => [],
+    addressesHeard: () => [],
     events: { record: (happening) => ({ at: '', seq: 0, ...happening }) },
     log: createLog({ write: () => {}, level: 'error' }),
     now: () => 0,

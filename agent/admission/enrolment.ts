@@ -1,4 +1,4 @@
-import type { Hint } from '../discovery/addresses-heard.ts';
+import type { AddressHeard } from '../discovery/addresses-heard.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
 import { AgentError } from '../errors.ts';
 import type { Events } from '../events/recorder.ts';
@@ -23,7 +23,7 @@ import { enrol, type TokenCall } from './enrol.ts';
 interface EnrolmentDeps {
   readonly state: string;
   readonly call: TokenCall;
-  readonly hints: () => readonly Hint[];
+  readonly addressesHeard: () => readonly AddressHeard[];
   readonly events: Pick<Events, 'record'>;
   readonly log: Log;
   /** Monotonic ms. */
@@ -83,7 +83,7 @@ export function enrolmentController(deps: EnrolmentDeps): Controller {
         address,
         port: peerPort,
       }));
-      const candidates = candidatesOf(contacts, deps.hints());
+      const candidates = candidatesOf(contacts, deps.addressesHeard());
       asked = keepAsked(asked, candidates);
       const { targets, againMs } = planAsking(candidates, asked, now());
       const done = await Promise.all(targets.map((target) => ask(target, token)));

@@ -51,7 +51,7 @@ async function woken(t: TestContext, answering: number) {
       now: async () => VOTERS.map(({ id }) => id),
       note: async (voters, present) => void noted.push([...voters, ...present]),
     },
-    hints: () => [],
+    addressesHeard: () => [],
     events: { record: () => ({}) as never },
     log: createLog({ write: () => {} }),
     now: () => nowMs,

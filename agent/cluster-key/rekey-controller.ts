@@ -8,7 +8,7 @@ import {
   type Target,
   targetKey,
 } from '../admission/ask-members.ts';
-import type { Hint } from '../discovery/addresses-heard.ts';
+import type { AddressHeard } from '../discovery/addresses-heard.ts';
 import { REKEY } from '../discovery/channel/answering.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
@@ -29,7 +29,7 @@ interface RekeyDeps {
   readonly keys: KeyHolder;
   readonly channel: Pick<PeerChannel, 'call'>;
   readonly voters: LastVoters;
-  readonly hints: () => readonly Hint[];
+  readonly addressesHeard: () => readonly AddressHeard[];
   readonly events: Pick<Events, 'record'>;
   readonly log: Log;
   /** Monotonic ms. */
@@ -100,7 +100,7 @@ export function rekeyController(deps: RekeyDeps): Controller {
       const { quorum = false, voters: seen = [] } = view.get('consensus') ?? {};
       if (quorum) await deps.voters.note(seen, presentIn(view, now()));
       const ours = new Set([held.current, ...(held.next ? [held.next.key] : [])].map(fingerprint));
-      const strange = deps.hints().filter((hint) => !ours.has(hint.fingerprint));
+      const strange = deps.addressesHeard().filter((hint) => !ours.has(hint.fingerprint));
       const isShut = isCutOff(view) && (strange.length > 0 || isAlone(view, identity.id));
       if (cards.length === 0 || !isShut) {
         shutMs = undefined;

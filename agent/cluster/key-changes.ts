@@ -9,7 +9,7 @@ import { answerRekey } from '../cluster-key/rekey.ts';
 import { rekeyController } from '../cluster-key/rekey-controller.ts';
 import { rotationController } from '../cluster-key/rotation-controller.ts';
 import { type RotationEtcd, readRotation } from '../cluster-key/rotation-records.ts';
-import type { Hint } from '../discovery/addresses-heard.ts';
+import type { AddressHeard } from '../discovery/addresses-heard.ts';
 import { REKEY } from '../discovery/channel/answering.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { Refusals } from '../discovery/refusals.ts';
@@ -26,7 +26,7 @@ interface KeyChangeDeps {
   readonly etcd: RotationEtcd & TokenEtcd;
   readonly discovery: {
     readonly channel: PeerChannel;
-    readonly hints: { list(): readonly Hint[] };
+    readonly addressesHeard: { list(): readonly AddressHeard[] };
     readonly refusals: Refusals;
   };
   readonly gossip: { holdsKeys(keys: readonly Uint8Array[]): Promise<boolean> };
@@ -58,7 +58,7 @@ const REPLACED_MS = 300_000;
 /** All by which a node gets the cluster key or another one; registers what peers may ask for it. */
 export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
   const { keys, etcd, events, log, now, random } = deps;
-  const { channel, hints, refusals } = deps.discovery;
+  const { channel, addressesHeard, refusals } = deps.discovery;
   let replacedMs = Number.NEGATIVE_INFINITY;
   const enrolServer = createEnrolServer({
     tokens: createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes }),
@@ -117,7 +117,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
         ...common,
         channel,
         voters: createLastVoters(deps.state, deps.self),
-        hints: hints.list,
+        addressesHeard: addressesHeard.list,
         replaced: () => {
           replacedMs = now();
         },
@@ -126,7 +126,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
         ...common,
         state: deps.state,
         call: channel.call,
-        hints: hints.list,
+        addressesHeard: addressesHeard.list,
       }),
     ],
   };

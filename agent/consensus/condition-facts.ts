@@ -9,7 +9,7 @@ import type { SnapshotState } from './snapshot-keeper.ts';
 /** What the conditions are made of. */
 export interface ConditionFacts {
   readonly durable: Durable;
-  readonly sight: Observation;
+  readonly observation: Observation;
   readonly founding: FoundingView;
   readonly joining: JoiningStep;
   readonly unit: UnitState;

@@ -8,7 +8,7 @@ const genesis = { uuid: 'u1', founder: 'a', signature: '' };
 const member = (name: string) => ({ id: name, name, peerUrls: [], clientUrls: [], learner: false });
 const facts = (more: Partial<ConditionFacts>): ConditionFacts => ({
   durable: { genesis, confirmed: true, clusterId: '1' },
-  sight: observationOf('a', { expect: 6, present: ['b', 'c'], known: ['b', 'c'] }),
+  observation: observationOf('a', { expect: 6, present: ['b', 'c'], known: ['b', 'c'] }),
   founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
   joining: { kind: 'run' },
   unit: { state: 'running', lastLines: [] },
@@ -56,9 +56,9 @@ describe('what keeps the cluster from being ready', () => {
 
   test('too many machines are listed, with both solutions', () => {
     const step = { kind: 'wait', for: 'expect', known: 4 } as const;
-    const sight = { ...facts({}).sight, expect: 3, known: ['b', 'c', 'd'] };
+    const observation = { ...facts({}).observation, expect: 3, known: ['b', 'c', 'd'] };
     const founding = { step, meeting: { kind: 'none' }, differing: [] } as const;
-    assert.deepEqual(conditionsOf(facts({ durable: {}, sight, founding })), [
+    assert.deepEqual(conditionsOf(facts({ durable: {}, observation, founding })), [
       {
         code: 'consensus.expect-exceeded',
         state: 'misconfigured',
@@ -74,12 +74,12 @@ describe('what keeps the cluster from being ready', () => {
   test('a cluster without a majority shows how many machines accepted it, and how many are missing', () => {
     const voted = { ...genesis, expect: 5 };
     const carriedBy = (carriers: string[], expect = 5) => ({
-      ...facts({}).sight,
+      ...facts({}).observation,
       expect,
       sightings: [{ genesis: voted, carriers }],
     });
-    const sight = carriedBy(['a', 'b']);
-    const unconfirmed = { sight, quorum: false, quorumLostMs: 10_000, members: [] };
+    const observation = carriedBy(['a', 'b']);
+    const unconfirmed = { observation, quorum: false, quorumLostMs: 10_000, members: [] };
     assert.deepEqual(conditionsOf(facts({ ...unconfirmed, durable: { genesis: voted } })), [
       {
         code: 'consensus.agreeing',
@@ -89,8 +89,8 @@ describe('what keeps the cluster from being ready', () => {
         endedBy: '1 more of the 5 expected machines',
       },
     ]);
-    const of = (seen: ConditionFacts['sight']) =>
-      conditionsOf(facts({ ...unconfirmed, sight: seen, durable: { genesis: voted } }));
+    const of = (seen: ConditionFacts['observation']) =>
+      conditionsOf(facts({ ...unconfirmed, observation: seen, durable: { genesis: voted } }));
     assert.match(of(carriedBy(['a', 'b'], 2))[0]?.endedBy ?? '', /since 2 is expected now: node-agent reset/);
     // It stands in a moment; until then the node is not ready.
     assert.deepEqual(
@@ -115,7 +115,7 @@ describe('what keeps the cluster from being ready', () => {
   test('both sides list two competing clusters with their nodes', () => {
     const other = { genesis: { ...genesis, uuid: 'u2' }, carriers: ['x'] };
     const meeting = { kind: 'conflict', others: [other] } as const;
-    const { nowMs } = facts({}).sight;
+    const { nowMs } = facts({}).observation;
     const shown = (sinceMs: number) =>
       conditionsOf(
         facts({

@@ -31,7 +31,7 @@ export function conditionsOf(facts: ConditionFacts): FoundCondition[] {
 
 function beginning({
   durable,
-  sight,
+  observation,
   founding: { step, differing },
   nameOf,
 }: ConditionFacts): FoundCondition[] {
@@ -40,14 +40,14 @@ function beginning({
     found.push({
       code: 'consensus.expect-differs',
       state: 'misconfigured',
-      summary: `nodes expect different numbers of machines: here ${sight.expect ?? 'none'}`,
+      summary: `nodes expect different numbers of machines: here ${observation.expect ?? 'none'}`,
       evidence: differing.map(({ id, expects }) => `${nameOf(id)} expects ${expects}`).join('\n'),
       endedBy: 'give all nodes the same consensus.expect',
     });
   }
-  if (step.kind === 'wait' && step.for === 'expect') found.push(tooMany(step.known, sight, nameOf));
+  if (step.kind === 'wait' && step.for === 'expect') found.push(tooMany(step.known, observation, nameOf));
   if (durable.genesis !== undefined || found.some(({ code }) => code === EXCEEDED)) return found;
-  const seen = [sight.self, ...sight.present].map(nameOf).sort().join(', ');
+  const seen = [observation.self, ...observation.present].map(nameOf).sort().join(', ');
   const waiting = (summary: string, endedBy: string): FoundCondition => ({
     code: 'consensus.waiting',
     state: 'waiting',
@@ -59,8 +59,8 @@ function beginning({
     const { seen: count, needed } = step;
     found.push(
       waiting(
-        `waiting for machines: ${count} of ${sight.expect} seen, ${needed} needed`,
-        `${needed - count} more of the ${sight.expect} expected machines`,
+        `waiting for machines: ${count} of ${observation.expect} seen, ${needed} needed`,
+        `${needed - count} more of the ${observation.expect} expected machines`,
       ),
     );
   } else if (step.kind === 'wait' && step.for === 'join') {
@@ -79,22 +79,22 @@ function beginning({
   return found;
 }
 
-function tooMany(known: number, sight: Observation, nameOf: (id: string) => string): FoundCondition {
-  const names = [sight.self, ...sight.known].map(nameOf).sort();
+function tooMany(known: number, observation: Observation, nameOf: (id: string) => string): FoundCondition {
+  const names = [observation.self, ...observation.known].map(nameOf).sort();
   return {
     code: EXCEEDED,
     state: 'misconfigured',
-    summary: `${known} machines have this cluster key, but consensus.expect is ${sight.expect}: no cluster begins, since parts of them could begin one each`,
+    summary: `${known} machines have this cluster key, but consensus.expect is ${observation.expect}: no cluster begins, since parts of them could begin one each`,
     evidence: `known: ${names.join(', ')}`,
     endedBy: `set consensus.expect to ${known} or more on all of them; or, to begin on one of them: consensus.bootstrap: true there`,
   };
 }
 
 /** The expected machines vote on a new cluster by accepting its genesis; etcd starts when a majority has. */
-function agreement({ durable, sight, nameOf }: ConditionFacts): FoundCondition[] {
+function agreement({ durable, observation, nameOf }: ConditionFacts): FoundCondition[] {
   const { genesis } = durable;
   if (genesis === undefined || mayBegin(durable)) return [];
-  const carriers = [...new Set([...carriersOf(genesis, sight), sight.self])];
+  const carriers = [...new Set([...carriersOf(genesis, observation), observation.self])];
   const needed = neededFor(genesis);
   if (carriers.length >= needed) return [joiningCondition(ASKED, 'a few seconds')];
   const more = `${needed - carriers.length} more of the ${genesis.expect} expected machines`;
@@ -105,9 +105,9 @@ function agreement({ durable, sight, nameOf }: ConditionFacts): FoundCondition[]
       summary: `agreeing on a new cluster: ${carriers.length} of ${needed} machines have accepted it`,
       evidence: `founder: ${nameOf(genesis.founder)}\naccepted by: ${carriers.map(nameOf).sort().join(', ')}`,
       endedBy:
-        genesis.expect === sight.expect
+        genesis.expect === observation.expect
           ? more
-          : `${more}; since ${sight.expect ?? 'no number'} is expected now: node-agent reset --yes on those that have accepted it`,
+          : `${more}; since ${observation.expect ?? 'no number'} is expected now: node-agent reset --yes on those that have accepted it`,
     },
   ];
 }
@@ -115,20 +115,20 @@ function agreement({ durable, sight, nameOf }: ConditionFacts): FoundCondition[]
 function rivals({
   durable,
   founding: { meeting, conflictSinceMs = Number.POSITIVE_INFINITY },
-  sight,
+  observation,
   nameOf,
 }: ConditionFacts): FoundCondition[] {
   if (meeting.kind !== 'conflict' || durable.genesis === undefined) return [];
   const own = durable.genesis.uuid;
   const heirs = meeting.others.filter(({ genesis }) => genesis.ancestors?.includes(own));
   const founders = heirs.map(({ genesis }) => nameOf(genesis.founder)).join(', ');
-  const ours = carriersOf(durable.genesis, sight);
+  const ours = carriersOf(durable.genesis, observation);
   const line = (uuid: string, ids: readonly string[]) => `${uuid}: ${ids.map(nameOf).join(', ')}`;
   const evidence = [
-    line(durable.genesis.uuid, [sight.self, ...ours].sort()),
+    line(durable.genesis.uuid, [observation.self, ...ours].sort()),
     ...meeting.others.map(({ genesis, carriers }) => line(genesis.uuid, carriers)),
   ].join('\n');
-  if (sight.nowMs - conflictSinceMs < GIVEN_UP_MS) {
+  if (observation.nowMs - conflictSinceMs < GIVEN_UP_MS) {
     return [
       {
         code: 'consensus.other-cluster',
@@ -204,17 +204,17 @@ function engine({ unit, peerPort, clientPort, joining: { kind } }: ConditionFact
 }
 
 function quorum(facts: ConditionFacts): FoundCondition[] {
-  const { durable, sight, members, quorumLostMs, nameOf } = facts;
+  const { durable, observation, members, quorumLostMs, nameOf } = facts;
   if (!mayBegin(durable) || facts.quorum || quorumLostMs === undefined) return [];
   if (!facts.meshReady) return [];
   const voters = members.filter(({ learner }) => !learner).map(({ name }) => name);
-  if (sight.nowMs - quorumLostMs < BLINK_MS) {
+  if (observation.nowMs - quorumLostMs < BLINK_MS) {
     return voters.length > 0 ? [] : [joiningCondition(ASKED, 'a few seconds')];
   }
-  const missing = voters.filter((id) => id !== sight.self && !sight.present.includes(id));
+  const missing = voters.filter((id) => id !== observation.self && !observation.present.includes(id));
   const needed = Math.floor(voters.length / 2) + 1;
   const known = voters.length > 0;
-  const copy = members.some(({ learner, name }) => learner && name === sight.self);
+  const copy = members.some(({ learner, name }) => learner && name === observation.self);
   const names = missing.map(nameOf);
   const more = needed - (voters.length - missing.length);
   return [

@@ -116,8 +116,8 @@ export function createConsensus(deps: LifeDeps): ConsensusPart {
       turns.order(() => recoverFromSnapshot(recoveryOf(living(), deps), file, after)),
     forceNewCluster: (after) => turns.order(() => forceNewCluster(recoveryOf(living(), deps), after)),
     async survey() {
-      const { keeper, inputs, sight, surveyed } = living();
-      const others = await surveyNodes(channel, inputs(), keeper.now().voters ?? [], sight());
+      const { keeper, inputs, observation, surveyed } = living();
+      const others = await surveyNodes(channel, inputs(), keeper.now().voters ?? [], observation());
       return { own: surveyed(), others };
     },
     async follow(founder) {

@@ -33,7 +33,7 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
 }
 
 /** What is seen of others, without the time. */
-export function sightInputs(
+export function observationInputs(
   inputs: Omit<ObservationInputs, 'nowMs' | 'evicted'>,
 ): Omit<ObservationInputs, 'nowMs' | 'evicted'> {
   const { self, settings, cards, contacts, addresses, gossip, mesh } = inputs;

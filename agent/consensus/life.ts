@@ -12,7 +12,7 @@ import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
 import { setAside } from './data.ts';
-import { type Inputs, sightInputs } from './inputs.ts';
+import { type Inputs, observationInputs } from './inputs.ts';
 import { createMember, type Member, type MemberView } from './member.ts';
 import { renameMissing } from './missing.ts';
 import { LEFT, outcomeOf } from './outcome.ts';
@@ -26,7 +26,7 @@ export interface Life {
   readonly answer: Founding['answer'];
   /** Of the last pass. */
   readonly inputs: () => Inputs;
-  readonly sight: () => Observation;
+  readonly observation: () => Observation;
   readonly surveyed: () => SurveyAnswer;
   /** @param evicted ids of nodes that do not count, whatever their cards say */
   pass(inputs: Inputs, evicted: readonly string[]): Promise<Outcome>;
@@ -55,11 +55,12 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
   let evicted: readonly string[] = [];
   let last: MemberView | undefined;
   let place: SurveyAnswer['place'] = 'none';
-  const sight = () => observer.look({ ...sightInputs(inputs), nowMs: clock.monotonicMs(), evicted });
+  const observation = () =>
+    observer.look({ ...observationInputs(inputs), nowMs: clock.monotonicMs(), evicted });
   const founding = createFounding({
     self: identity,
     keeper,
-    sight,
+    observation,
     call: (id, kind, body) => callNode(channel, inputs, id, kind, body),
     randomUuid: randomUUID,
     log,
@@ -71,7 +72,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
     member,
     answer: founding.answer,
     inputs: () => inputs,
-    sight,
+    observation,
     surveyed: () => ({
       uuid: keeper.now().genesis?.uuid,
       quorum: last?.look.members !== undefined,
@@ -87,21 +88,21 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
         return LEFT;
       }
       const hasData = started === true && !staleData;
-      const hasRivals = sight().sightings.some((other) => other.genesis.uuid !== genesis?.uuid);
+      const hasRivals = observation().sightings.some((other) => other.genesis.uuid !== genesis?.uuid);
       const found = await founding.pass({
         hasData,
         empty: hasRivals && hasData && (await member.isEmpty()) && !(await deps.isUsed?.()),
         quorum: last?.look.members !== undefined,
         quorumLostMs: last?.quorumLostMs,
       });
-      const seen = sight();
+      const seen = observation();
       const { nowMs, present } = seen;
       last = await member.pass({ ...inputs, nowMs, present }).catch(renameMissing);
       const unwritten = await rememberVoters(keeper, last.look.members);
       const outcome = outcomeOf({
         inputs,
         durable: keeper.now(),
-        sight: seen,
+        observation: seen,
         founding: found,
         member: last,
         applied: member.hasApplied(inputs.caKeys),

@@ -16,7 +16,7 @@ const member: MemberView = {
 const facts = {
   inputs: { self: 'a', cards: [], settings: settingsSchema.parse({}) } as unknown as Inputs,
   durable: { confirmed: true, genesis: { uuid: 'u', founder: 'a', signature: '' } },
-  sight: observationOf('a'),
+  observation: observationOf('a'),
   founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
   ...{ member, applied: true, tls: undefined, snapshot: { keeps: false } },
 } as const;

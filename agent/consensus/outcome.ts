@@ -42,7 +42,7 @@ export const LEFT: Outcome = {
 interface PassFacts {
   readonly inputs: Inputs;
   readonly durable: Durable;
-  readonly sight: Observation;
+  readonly observation: Observation;
   readonly founding: FoundingView;
   readonly member: MemberView;
   /** The current CA keys are in use here. */
@@ -53,14 +53,14 @@ interface PassFacts {
 
 /** What the other controllers and the operator learn, and when to look again. Pure. */
 export function outcomeOf(facts: PassFacts) {
-  const { inputs, durable, sight, founding, member, tls, snapshot } = facts;
+  const { inputs, durable, observation, founding, member, tls, snapshot } = facts;
   const { members, remembered } = member.look;
   const { peer_port: peerPort, client_port: clientPort } = inputs.settings.consensus;
   const calm = isCalm(facts);
   return {
     outputs: { consensus: consensusOf(durable, member, inputs.self, tls, snapshot) },
     conditions: conditionsOf({
-      ...{ durable, sight, founding, snapshot, peerPort, clientPort },
+      ...{ durable, observation, founding, snapshot, peerPort, clientPort },
       ...{ joining: member.joining, unit: member.unit, alarms: member.alarms },
       meshReady: inputs.mesh?.ready === true,
       quorum: members !== undefined,

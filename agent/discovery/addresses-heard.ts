@@ -1,5 +1,5 @@
 /** Where a node with an unknown key claims to listen. Nothing of it is proven. */
-export interface Hint {
+export interface AddressHeard {
   /** An IP address. */
   readonly address: string;
   /** TCP port of the peer channel. */
@@ -8,9 +8,9 @@ export interface Hint {
   readonly fingerprint: string;
 }
 
-export interface Hints {
-  note(hint: Hint): void;
-  list(): readonly Hint[];
+export interface AddressesHeard {
+  note(hint: AddressHeard): void;
+  list(): readonly AddressHeard[];
 }
 
 const MOST_HINTS = 16;
@@ -23,8 +23,8 @@ const AGE_MS = 120_000;
  *
  * @param random in [0, 1)
  */
-export function createHints(now: () => number, random: () => number): Hints {
-  const table = new Map<string, Hint & { readonly heardMs: number }>();
+export function createAddressesHeard(now: () => number, random: () => number): AddressesHeard {
+  const table = new Map<string, AddressHeard & { readonly heardMs: number }>();
   const forgetOld = () => {
     for (const [key, { heardMs }] of table) if (now() - heardMs >= AGE_MS) table.delete(key);
   };

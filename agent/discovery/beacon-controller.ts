@@ -4,7 +4,7 @@ import type { Contact } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
 import { dns } from '../host.ts';
 import type { Log } from '../log.ts';
-import type { Hints } from './addresses-heard.ts';
+import type { AddressesHeard } from './addresses-heard.ts';
 import { announcementOf, judgeBeacon } from './announcement.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
 import { ageContacts, type Contacts, NO_CONTACTS, noteContact, publish } from './contacts.ts';
@@ -21,7 +21,7 @@ interface BeaconDeps {
   readonly instance: string;
   readonly refusals: Refusals;
   /** Receives the addresses that announce themselves with another key. */
-  readonly hints?: Hints | undefined;
+  readonly addressesHeard?: AddressesHeard | undefined;
   /** Newest first. */
   readonly keys: (view: View) => readonly DiscoveryKey[];
   readonly resolver?: Resolver;
@@ -55,7 +55,7 @@ export function beaconController(deps: BeaconDeps): Controller {
   const onBeacon = (bytes: Buffer, address: string, link: string | undefined): boolean => {
     const ours = keys.map(({ beacon }) => beacon);
     const { hint, refused, beacon } = judgeBeacon(bytes, ours, instance);
-    if (hint) deps.hints?.note({ address, port: hint.peerPort, fingerprint: hint.fingerprint });
+    if (hint) deps.addressesHeard?.note({ address, port: hint.peerPort, fingerprint: hint.fingerprint });
     if (refused) refusals.record(address, refused.code, refused.reason);
     if (beacon === undefined) return false;
     const { id, peerPort } = beacon;

@@ -38,7 +38,7 @@ test('a neighbour whose new card only newer agents can read stays known by its l
       evicted: new Set(),
       range: RANGE,
     }),
-    presence: {} as Liveness,
+    liveness: {} as Liveness,
     refusals: createRefusals({ log, now, wallClock: () => new Date(0) }),
   });
   const known = async () => {

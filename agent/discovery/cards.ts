@@ -22,7 +22,7 @@ interface CardsDeps {
   readonly random: () => number;
   readonly channel: PeerChannel;
   readonly self: () => ChannelSelf | undefined;
-  readonly presence: Liveness;
+  readonly liveness: Liveness;
   readonly refusals: Refusals;
 }
 
@@ -87,7 +87,7 @@ export function createCards(deps: CardsDeps): Cards {
     ownSequence: () => ownSequence,
     asked: () => ({ answered: answered && !disputed, known: loaded ? table.size : undefined }),
     async admit(peer) {
-      const refused = await deps.presence.check(peer);
+      const refused = await deps.liveness.check(peer);
       if (refused) return refused;
       // A clone that stays out of the cluster is answered, but does not count as the node.
       if (peer.card && peer.signed && peer.hash && !peer.standing.duplicate) {

@@ -10,7 +10,7 @@ import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 import type { Registry } from '../registry/registry.ts';
-import { createHints, type Hints } from './addresses-heard.ts';
+import { type AddressesHeard, createAddressesHeard } from './addresses-heard.ts';
 import { beaconController } from './beacon-controller.ts';
 import { renewMac } from './card.ts';
 import { createCards } from './cards.ts';
@@ -55,7 +55,7 @@ export interface Discovery {
   /** Who was refused lately, for status. */
   readonly refusals: Refusals;
   /** Places that call out under a key that we do not hold. */
-  readonly hints: Hints;
+  readonly addressesHeard: AddressesHeard;
   /** Whether this machine must stay out of the cluster, because another one has its identity. */
   readonly clones: Clones;
   /** Whether other nodes know a newer past of this one than its disk. */
@@ -76,7 +76,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const instance = deps.instance ?? randomBytes(8).toString('hex');
   const refusals = createRefusals({ log, now, wallClock });
   const clones = createClones({ instance, file: path.join(paths.state, 'duplicate.json'), log, now });
-  const hints = createHints(now, random);
+  const addressesHeard = createAddressesHeard(now, random);
   const keyring = createKeyring();
   const last: LastPass = { known: new Set(), voters: [], port: 0 };
   const keys = (view: View): readonly DiscoveryKey[] => {
@@ -109,7 +109,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     look: (address) => void channel.call({ address, port: last.port }, 'card', {}),
     believed: clones.told,
   });
-  const presence = createLiveness(() => channel);
+  const liveness = createLiveness(() => channel);
   const cards = createCards({
     stateFolder: paths.state,
     log,
@@ -117,7 +117,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     random,
     channel,
     self,
-    presence,
+    liveness,
     refusals,
   });
   const past = createOwnPast();
@@ -138,14 +138,23 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
       linksController(),
       clonesController(clones),
       channelController(channel, keys, last),
-      beaconController({ log, now, random, instance, refusals, hints, keys, moreJoins: deps.moreJoins }),
+      beaconController({
+        log,
+        now,
+        random,
+        instance,
+        refusals,
+        addressesHeard,
+        keys,
+        moreJoins: deps.moreJoins,
+      }),
       knocksController(),
       ownCard,
       cards.controller,
     ],
     channel,
     refusals,
-    hints,
+    addressesHeard,
     clones,
     past,
     instance,

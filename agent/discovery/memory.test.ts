@@ -111,16 +111,16 @@ test('a third node refuses the younger of two machines with one identity, not a 
         : { failed: 'connection refused' };
     },
   } as unknown as PeerChannel;
-  const presence = createLiveness(() => channel);
-  assert.equal(await presence.check(peer('192.168.1.5', 'aa')), undefined);
-  assert.equal(await presence.check(peer('192.168.1.6', 'aa')), undefined, 'another link of the same run');
-  assert.equal(await presence.check(peer('192.168.1.5', 'aa')), undefined);
+  const liveness = createLiveness(() => channel);
+  assert.equal(await liveness.check(peer('192.168.1.5', 'aa')), undefined);
+  assert.equal(await liveness.check(peer('192.168.1.6', 'aa')), undefined, 'another link of the same run');
+  assert.equal(await liveness.check(peer('192.168.1.5', 'aa')), undefined);
   assert.equal(calls, 0);
-  const refused = await presence.check(peer('192.168.1.7', 'bb', 10));
+  const refused = await liveness.check(peer('192.168.1.7', 'bb', 10));
   assert.equal(refused?.reason, 'identity in use by 192.168.1.5');
-  assert.equal(await presence.check(peer('192.168.1.5', 'cc')), undefined, 'started again where it was');
+  assert.equal(await liveness.check(peer('192.168.1.5', 'cc')), undefined, 'started again where it was');
   alive = false;
-  assert.equal(await presence.check(peer('192.168.1.7', 'bb')), undefined, 'moved while it was off');
+  assert.equal(await liveness.check(peer('192.168.1.7', 'bb')), undefined, 'moved while it was off');
 });
 
 test('the sequence of the own card increases with each run, each day and each change', async (t) => {

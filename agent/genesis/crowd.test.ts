@@ -14,9 +14,9 @@ const ROUND_ONE = uuidOf(1, 'aaaaaaaa-0000-4000-8000-000000000000');
 const PROMISE = { round: 1, founder: OTHER, uuid: ROUND_ONE, expect: 3 };
 const GENESIS = signGenesis(identityOf(2), { uuid: ROUND_ONE, expect: 3 });
 
-const sight = (known: readonly string[]) => observationOf(SELF.id, { present: [OTHER, THIRD], known });
-const THREE = sight([OTHER, THIRD]);
-const FOUR = sight([OTHER, THIRD, FOURTH]);
+const observation = (known: readonly string[]) => observationOf(SELF.id, { present: [OTHER, THIRD], known });
+const THREE = observation([OTHER, THIRD]);
+const FOUR = observation([OTHER, THIRD, FOURTH]);
 
 test('a node that knows too many machines promises nothing, even after a cut, and says why', () => {
   const request = { promise: PROMISE, yielded: [] };
@@ -50,7 +50,7 @@ test('a founder that learns of one more machine while it asks does not begin', a
     const founding = createFounding({
       self: SELF,
       keeper,
-      sight: () => ({ ...now, present: [...now.present].filter((id) => id > SELF.id) }),
+      observation: () => ({ ...now, present: [...now.present].filter((id) => id > SELF.id) }),
       call: async (_id, _kind, body) => {
         if (grows) now = FOUR;
         return { accepted: true, promise: (body as { promise: unknown }).promise };

@@ -54,7 +54,7 @@ export interface FoundingView {
 interface FoundingDeps {
   readonly self: Pick<Identity, 'id' | 'seed'>;
   readonly keeper: Keeper;
-  readonly sight: () => Observation;
+  readonly observation: () => Observation;
   /** @throws AgentError `node.silent` whatever keeps the other from answering in time */
   readonly call: (id: string, kind: FoundingKind, body: unknown) => Promise<unknown>;
   /** As crypto.randomUUID makes them. */
@@ -81,7 +81,7 @@ const answerSchema = z.object({
 });
 
 export function createFounding(deps: FoundingDeps): Founding {
-  const { keeper, sight, call, randomUuid, log } = deps;
+  const { keeper, observation, call, randomUuid, log } = deps;
   let competing: FoundingPromise | undefined;
   let yielded: readonly string[] = [];
   let leaving = false;
@@ -100,7 +100,7 @@ export function createFounding(deps: FoundingDeps): Founding {
     competing = count.competing;
     yielded = count.accepted;
     // We may have learned of more machines during the requests.
-    const crowded = crowdOf(keeper.now(), sight()) !== undefined;
+    const crowded = crowdOf(keeper.now(), observation()) !== undefined;
     if (count.agreed && !crowded) await found(deps, promise, true);
     return count.differing;
   }
@@ -117,7 +117,7 @@ export function createFounding(deps: FoundingDeps): Founding {
     try {
       if (ask !== undefined && !(await standsBy(call, ask, genesis))) return;
       const adoption = { genesis, before, settled, held: ask !== undefined };
-      await keeper.change((durable) => withAdopted(durable, adoption, sight()));
+      await keeper.change((durable) => withAdopted(durable, adoption, observation()));
     } finally {
       leaving = false;
     }
@@ -129,7 +129,7 @@ export function createFounding(deps: FoundingDeps): Founding {
 
   return {
     async pass(own) {
-      const now = sight();
+      const now = observation();
       await count(deps, now);
       await confirm(deps, now);
       const durable = keeper.now();
@@ -154,7 +154,7 @@ export function createFounding(deps: FoundingDeps): Founding {
       if (kind === 'promise') {
         const { promise, yielded } = requestSchema.parse(body);
         return keep(keeper, (durable) =>
-          answerPromise(durable, sight(), asker, { promise, yielded }, holdsData),
+          answerPromise(durable, observation(), asker, { promise, yielded }, holdsData),
         );
       }
       const { uuid } = adoptSchema.parse(body);

@@ -67,26 +67,26 @@ const UNMET_MS = 60_000;
  */
 export function planGenesis(
   durable: Durable,
-  sight: Observation,
+  observation: Observation,
   random: string,
   heldSinceMs: number,
   competing?: FoundingPromise,
 ): GenesisStep {
-  if (durable.genesis !== undefined && !isStuck(durable, sight, heldSinceMs)) return { kind: 'none' };
-  const living = adoptable(durable, sight);
+  if (durable.genesis !== undefined && !isStuck(durable, observation, heldSinceMs)) return { kind: 'none' };
+  const living = adoptable(durable, observation);
   if (living !== undefined) return durable.genesis === undefined ? living : { kind: 'none' };
-  if (sight.bootstrap) return { kind: 'found', expect: 1 };
-  return sight.expect === undefined
-    ? withoutExpectation(sight)
-    : withExpectation(durable, sight, sight.expect, random, competing);
+  if (observation.bootstrap) return { kind: 'found', expect: 1 };
+  return observation.expect === undefined
+    ? withoutExpectation(observation)
+    : withExpectation(durable, observation, observation.expect, random, competing);
 }
 
 /** An active genesis that this node may accept: its founder is here and carries it, or enough nodes do. Pure. */
 function adoptable(
   durable: Durable,
-  sight: Observation,
+  observation: Observation,
 ): Extract<GenesisStep, { kind: 'adopt' }> | undefined {
-  const { sightings, present } = sight;
+  const { sightings, present } = observation;
   const living = sightings
     .map((sighting) => ({ ...sighting, confirmed: isConfirmed(sighting.genesis, sighting.carriers) }))
     .filter(({ genesis, carriers, confirmed }) =>
@@ -94,7 +94,7 @@ function adoptable(
         ? carriers.some((id) => present.includes(id))
         : present.includes(genesis.founder) &&
           carriers.includes(genesis.founder) &&
-          mayVote(durable, genesis, sight),
+          mayVote(durable, genesis, observation),
     )
     .sort(
       (a, b) =>
@@ -115,11 +115,11 @@ function adoptable(
  * May we carry this genesis, although it is not confirmed? Not against our promise, nor back to an older round; as one
  * of more machines than are expected only what we promised before we knew.
  */
-export function mayVote(durable: Durable, genesis: Genesis, sight: Observation): boolean {
+export function mayVote(durable: Durable, genesis: Genesis, observation: Observation): boolean {
   const { promise, genesis: held } = durable;
   const round = roundOf(genesis);
   if (genesis.expect === undefined) return held === undefined;
-  if (promise?.uuid !== genesis.uuid && crowdOf(durable, sight) !== undefined) return false;
+  if (promise?.uuid !== genesis.uuid && crowdOf(durable, observation) !== undefined) return false;
   return (promise?.round ?? 0) <= round && (held === undefined || roundOf(held) < round);
 }
 
@@ -127,65 +127,71 @@ export function mayVote(durable: Durable, genesis: Genesis, sight: Observation):
  * Our genesis is unconfirmed and cannot be confirmed: others carry rival ones, or its founder is gone. Rivals may not
  * have heard of it yet: a founder that began the next round at once would always be ahead of the news.
  */
-function isStuck({ genesis, confirmed }: Durable, sight: Observation, heldSinceMs: number): boolean {
-  if (genesis === undefined || confirmed || genesis.expect !== sight.expect || sight.expect === undefined)
+function isStuck({ genesis, confirmed }: Durable, observation: Observation, heldSinceMs: number): boolean {
+  if (
+    genesis === undefined ||
+    confirmed ||
+    genesis.expect !== observation.expect ||
+    observation.expect === undefined
+  )
     return false;
-  const rivals = sight.sightings.some(
+  const rivals = observation.sightings.some(
     (other) => other.genesis.uuid !== genesis.uuid && other.genesis.expect === genesis.expect,
   );
   const patienceMs = Math.min(ROUND_MS * roundOf(genesis), LONGEST_ROUND_MS);
-  if (rivals && sight.nowMs - heldSinceMs >= patienceMs) return true;
-  return genesis.founder !== sight.self && isLost(genesis.founder, sight);
+  if (rivals && observation.nowMs - heldSinceMs >= patienceMs) return true;
+  return genesis.founder !== observation.self && isLost(genesis.founder, observation);
 }
 
 function withExpectation(
   durable: Durable,
-  sight: Observation,
+  observation: Observation,
   expect: number,
   random: string,
   competing: FoundingPromise | undefined,
 ): GenesisStep {
   const { promise, genesis } = durable;
-  const crowd = crowdOf(durable, sight);
+  const crowd = crowdOf(durable, observation);
   if (crowd !== undefined) return { kind: 'wait', for: 'expect', known: crowd };
   const needed = majorityOf(expect);
-  const here = [...sight.present, sight.self].sort();
+  const here = [...observation.present, observation.self].sort();
   if (here.length < needed) return { kind: 'wait', for: 'machines', seen: here.length, needed };
-  const to = sight.present;
+  const to = observation.present;
   const nextRound =
     Math.max(
       promise?.round ?? 0,
       competing?.round ?? 0,
-      ...sight.sightings.map((seen) => roundOf(seen.genesis)),
+      ...observation.sightings.map((seen) => roundOf(seen.genesis)),
     ) + 1;
-  const next = { round: nextRound, founder: sight.self, uuid: uuidOf(nextRound, random), expect };
-  if (promise?.founder === sight.self && genesis?.uuid !== promise.uuid) {
+  const next = { round: nextRound, founder: observation.self, uuid: uuidOf(nextRound, random), expect };
+  if (promise?.founder === observation.self && genesis?.uuid !== promise.uuid) {
     // Also after a restart, and when ours is no longer the lowest id: nodes that promised wait for us.
     const higher = competing !== undefined && competing.round >= promise.round;
-    const mayPass = higher && (competing.founder >= sight.self || isLost(competing.founder, sight));
+    const mayPass =
+      higher && (competing.founder >= observation.self || isLost(competing.founder, observation));
     return { kind: 'propose', promise: mayPass ? next : { ...promise, expect }, to };
   }
   const settled = genesis !== undefined && genesis.uuid === promise?.uuid;
-  if (promise !== undefined && !settled && !isLost(promise.founder, sight))
+  if (promise !== undefined && !settled && !isLost(promise.founder, observation))
     return { kind: 'wait', for: 'founder', founder: promise.founder };
-  if (here[0] !== sight.self) return { kind: 'wait', for: 'founder', founder: here[0] ?? '' };
+  if (here[0] !== observation.self) return { kind: 'wait', for: 'founder', founder: here[0] ?? '' };
   // Machines that started with this one must be known before the first request: there may be more than expected.
-  if (sight.nowMs - (sight.knownGrewMs ?? sight.startedMs) < SETTLE_MS)
+  if (observation.nowMs - (observation.knownGrewMs ?? observation.startedMs) < SETTLE_MS)
     return { kind: 'wait', for: 'settling' };
   return { kind: 'propose', promise: next, to };
 }
 
-function withoutExpectation(sight: Observation): GenesisStep {
-  const { nowMs, startedMs, present, joins, self, newestContactMs } = sight;
+function withoutExpectation(observation: Observation): GenesisStep {
+  const { nowMs, startedMs, present, joins, self, newestContactMs } = observation;
   const age = nowMs - startedMs;
-  if (sight.unproven && age < UNPROVEN_MS) return { kind: 'wait', for: 'settling' };
+  if (observation.unproven && age < UNPROVEN_MS) return { kind: 'wait', for: 'settling' };
   if (present.length === 0) {
     if (joins) return { kind: 'wait', for: 'join' };
     return age >= ALONE_MS ? { kind: 'found' } : { kind: 'wait', for: 'settling' };
   }
   const settled = nowMs - (newestContactMs ?? startedMs) >= SETTLE_MS;
   if (!settled || age < (joins ? JOIN_LOOK_MS : FIRST_LOOK_MS)) return { kind: 'wait', for: 'settling' };
-  if (sight.unmetJoin && age < UNMET_MS) return { kind: 'wait', for: 'join' };
+  if (observation.unmetJoin && age < UNMET_MS) return { kind: 'wait', for: 'join' };
   const [lowest = self] = [...present, self].sort();
   return lowest === self ? { kind: 'found' } : { kind: 'wait', for: 'founder', founder: lowest };
 }
@@ -198,7 +204,7 @@ function withoutExpectation(sight: Observation): GenesisStep {
  */
 export function answerPromise(
   durable: Durable,
-  sight: Observation,
+  observation: Observation,
   asker: string,
   { promise: asked, yielded }: PromiseRequest,
   holdsData = false,
@@ -209,21 +215,21 @@ export function answerPromise(
   });
   if (asked.founder !== asker || confirmed || holdsData) return refuse({});
   if (genesis !== undefined && genesis.expect !== asked.expect) return refuse({});
-  if (asked.expect !== sight.expect) return refuse({ expects: sight.expect ?? 'none' });
-  const crowd = crowdOf(durable, sight);
+  if (asked.expect !== observation.expect) return refuse({ expects: observation.expect ?? 'none' });
+  const crowd = crowdOf(durable, observation);
   if (crowd !== undefined) return refuse({ crowd });
   const accept = {
     answer: { accepted: true, promise: asked, genesis },
     keep: { ...durable, promise: asked },
   };
   if (held?.founder === asker && held.uuid === asked.uuid && held.round === asked.round) return accept;
-  const living = adoptable(durable, sight);
+  const living = adoptable(durable, observation);
   if (living !== undefined) return refuse({ genesis: living.genesis });
   if (asked.round <= Math.max(held?.round ?? 0, genesis ? roundOf(genesis) : 0)) return refuse({});
   if (held === undefined || held.founder === asker || held.uuid === genesis?.uuid) return accept;
   // Our own proposal gives way to a lower id: from here on we never found with it.
-  if (held.founder === sight.self) return asker < sight.self ? accept : refuse({});
-  return yielded.includes(held.founder) || isLost(held.founder, sight) ? accept : refuse({});
+  if (held.founder === observation.self) return asker < observation.self ? accept : refuse({});
+  return yielded.includes(held.founder) || isLost(held.founder, observation) ? accept : refuse({});
 }
 
 /**

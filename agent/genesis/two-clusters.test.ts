@@ -21,7 +21,7 @@ const HEIR = signGenesis(CUT_OFF, { uuid: uuid('b'), expect: 1, ancestors: [OURS
 const HEIR_OF_HEIR = signGenesis(CUT_OFF, { uuid: uuid('c'), expect: 1, ancestors: [HEIR.uuid, OURS.uuid] });
 const VOTERS = [SELF.id, SECOND.id, CUT_OFF.id];
 
-const sight = (genesis = HEIR, more: Partial<Observation> = {}) =>
+const observation = (genesis = HEIR, more: Partial<Observation> = {}) =>
   observationOf(SELF.id, {
     present: [CUT_OFF.id],
     sightings: [{ genesis, carriers: [CUT_OFF.id] }],
@@ -36,18 +36,20 @@ const own = (durable: Partial<Durable> = {}, more: Partial<OwnCluster> = {}): Ow
 });
 
 test('without a quorum, a node follows a cluster that an operator recovered', () => {
-  assert.equal(planTwoClusters(own(), sight()).kind, 'leave');
+  assert.equal(planTwoClusters(own(), observation()).kind, 'leave');
 });
 
 test('a cluster with a quorum never follows a recovered one without a command', () => {
-  assert.deepEqual(heirsToDecline(own({}, { quorum: true, quorumLostMs: undefined }), sight()), [HEIR.uuid]);
-  assert.deepEqual(heirsToDecline(own(), sight()), []);
+  assert.deepEqual(heirsToDecline(own({}, { quorum: true, quorumLostMs: undefined }), observation()), [
+    HEIR.uuid,
+  ]);
+  assert.deepEqual(heirsToDecline(own(), observation()), []);
   // After a power cut: no quorum for long.
   const noted = { notFollowed: [HEIR.uuid] };
-  assert.equal(planTwoClusters(own(noted), sight()).kind, 'conflict');
-  assert.equal(planTwoClusters(own(noted), sight(HEIR_OF_HEIR)).kind, 'conflict');
-  assert.equal(planTwoClusters(own({ ...noted, follow: CUT_OFF.id }), sight()).kind, 'leave');
-  assert.equal(planTwoClusters(own({ ...noted, follow: SECOND.id }), sight()).kind, 'conflict');
+  assert.equal(planTwoClusters(own(noted), observation()).kind, 'conflict');
+  assert.equal(planTwoClusters(own(noted), observation(HEIR_OF_HEIR)).kind, 'conflict');
+  assert.equal(planTwoClusters(own({ ...noted, follow: CUT_OFF.id }), observation()).kind, 'leave');
+  assert.equal(planTwoClusters(own({ ...noted, follow: SECOND.id }), observation()).kind, 'conflict');
 });
 
 test('a declined recovered cluster stays declined after a later power cut', async () => {
@@ -57,7 +59,7 @@ test('a declined recovered cluster stays declined after a later power cut', asyn
   const founding = createFounding({
     self: SELF,
     keeper,
-    sight: () => sight(),
+    observation: () => observation(),
     call: async () => ({}),
     randomUuid: () => uuid('d'),
     log: { info: () => {}, warning: () => {} },
@@ -74,8 +76,11 @@ test('voters that return after a power cut wait for their quorum first', () => {
     { genesis: HEIR, carriers: [CUT_OFF.id] },
     { genesis: OURS, carriers: [SECOND.id] },
   ];
-  const back = sight(HEIR, { present: [CUT_OFF.id, SECOND.id], sightings: both });
+  const back = observation(HEIR, { present: [CUT_OFF.id, SECOND.id], sightings: both });
   assert.equal(planTwoClusters(own(), back).kind, 'conflict');
   // The second voter has gone over, or is not there.
-  assert.equal(planTwoClusters(own(), sight(HEIR, { present: [CUT_OFF.id], sightings: both })).kind, 'leave');
+  assert.equal(
+    planTwoClusters(own(), observation(HEIR, { present: [CUT_OFF.id], sightings: both })).kind,
+    'leave',
+  );
 });

@@ -39,21 +39,21 @@ const PATIENCE_MS = 15_000;
  * Two clusters meet. A provisional, empty one gives way; where data could be lost, no node switches and both report
  * it. Pure.
  */
-export function planTwoClusters(own: OwnCluster, sight: Observation): TwoClustersStep {
+export function planTwoClusters(own: OwnCluster, observation: Observation): TwoClustersStep {
   const { genesis } = own.durable;
   if (genesis === undefined) return { kind: 'none' };
-  const others = sight.sightings.filter(
+  const others = observation.sightings.filter(
     (sighting) =>
       sighting.genesis.uuid !== genesis.uuid && !genesis.ancestors?.includes(sighting.genesis.uuid),
   );
   for (const other of others) {
-    const why = reasonToLeave(own, genesis, other, sight);
+    const why = reasonToLeave(own, genesis, other, observation);
     if (why === undefined) continue;
     const ask = other.genesis.expect === undefined ? other.genesis.founder : undefined;
-    if (ask !== undefined && !sight.present.includes(ask)) continue;
+    if (ask !== undefined && !observation.present.includes(ask)) continue;
     return { kind: 'leave', genesis: other.genesis, why, ask };
   }
-  const standing = others.filter(({ carriers }) => carriers.some((id) => sight.present.includes(id)));
+  const standing = others.filter(({ carriers }) => carriers.some((id) => observation.present.includes(id)));
   return standing.length > 0 ? { kind: 'conflict', others: standing } : { kind: 'none' };
 }
 
@@ -61,7 +61,7 @@ function reasonToLeave(
   own: OwnCluster,
   genesis: Genesis,
   other: Sighting,
-  sight: Observation,
+  observation: Observation,
 ): string | undefined {
   const theirs = isConfirmed(other.genesis, other.carriers);
   if (isHeirOf(genesis, other)) {
@@ -69,8 +69,8 @@ function reasonToLeave(
     if (follow === other.genesis.founder) return 'an operator ordered it';
     // Also one that was recovered again: what it began from was declined.
     if (declined(other, notFollowed)) return undefined;
-    const lost = own.quorumLostMs !== undefined && sight.nowMs - own.quorumLostMs >= FOLLOW_MS;
-    if (!lost || majorityIsHere(own.durable, genesis, sight)) return undefined;
+    const lost = own.quorumLostMs !== undefined && observation.nowMs - own.quorumLostMs >= FOLLOW_MS;
+    if (!lost || majorityIsHere(own.durable, genesis, observation)) return undefined;
     return 'an operator recovered our cluster there, and here it has no quorum';
   }
   if (own.hasData && !own.empty) return undefined;
@@ -80,9 +80,9 @@ function reasonToLeave(
     if (theirs) return 'the other one is confirmed, ours is not';
     const later =
       other.genesis.expect === genesis.expect &&
-      mayVote(own.durable, other.genesis, sight) &&
+      mayVote(own.durable, other.genesis, observation) &&
       other.carriers.includes(other.genesis.founder) &&
-      sight.present.includes(other.genesis.founder);
+      observation.present.includes(other.genesis.founder);
     return later ? 'neither is confirmed, the other one has the later round' : undefined;
   }
   const founderLeft =
@@ -91,8 +91,8 @@ function reasonToLeave(
   if (own.durable.confirmed) return undefined;
   if (theirs) return 'the other one is confirmed, ours is not';
   if (other.genesis.founder < genesis.founder) return 'both are provisional, its founder has the lower id';
-  const { conflictSinceMs = sight.nowMs } = own;
-  const stays = sight.nowMs - conflictSinceMs >= PATIENCE_MS;
+  const { conflictSinceMs = observation.nowMs } = own;
+  const stays = observation.nowMs - conflictSinceMs >= PATIENCE_MS;
   return stays ? 'both are provisional, and the other one holds data' : undefined;
 }
 
@@ -105,10 +105,11 @@ function declined({ genesis: { uuid, ancestors = [] } }: Sighting, notFollowed: 
 }
 
 /** The quorum is about to come back: as many voters as it takes are here, and still of our cluster. */
-function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, sight: Observation): boolean {
-  const carriers = sight.sightings.find((sighting) => sighting.genesis.uuid === genesis.uuid)?.carriers ?? [];
+function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, observation: Observation): boolean {
+  const carriers =
+    observation.sightings.find((sighting) => sighting.genesis.uuid === genesis.uuid)?.carriers ?? [];
   const here = voters.filter(
-    (id) => id === sight.self || (sight.present.includes(id) && carriers.includes(id)),
+    (id) => id === observation.self || (observation.present.includes(id) && carriers.includes(id)),
   );
   return voters.length > 1 && here.length >= majorityOf(voters.length);
 }
@@ -117,10 +118,10 @@ function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, sight: Obser
  * Clusters that were recovered from ours although ours has a quorum: by an isolated minority, from data that may be
  * older. Once seen, they are followed only on command, even if our quorum is lost later. Pure.
  */
-export function heirsToDecline(own: OwnCluster, sight: Observation): readonly string[] {
+export function heirsToDecline(own: OwnCluster, observation: Observation): readonly string[] {
   const { genesis, notFollowed = [] } = own.durable;
   if (genesis === undefined || own.quorum !== true) return [];
-  return sight.sightings
+  return observation.sightings
     .filter((other) => isHeirOf(genesis, other) && !declined(other, notFollowed))
     .map((other) => other.genesis.uuid);
 }

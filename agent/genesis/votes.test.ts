@@ -14,7 +14,7 @@ const promiseOf = ({ uuid, founder }: Genesis, round: number): FoundingPromise =
   ...{ round, founder, uuid, expect: 3 },
 });
 const [OURS, THEIRS, LATER] = [genesisOf('a', 1), genesisOf('b', 1), genesisOf('b', 2)];
-const sight = observationOf('a');
+const observation = observationOf('a');
 
 test('a node proposes only what is later than its promise and its vote', () => {
   const ours = promiseOf(OURS, 1);
@@ -42,21 +42,21 @@ test('a founder keeps the data of its own earlier genesis, and no other', () => 
 test('a node that promised a later round while it asked does not vote for an earlier one', () => {
   const vote = { genesis: THEIRS, before: undefined, held: false, settled: false };
   const promised: Durable = { promise: promiseOf(LATER, 2) };
-  assert.equal(withAdopted({}, vote, sight)?.genesis, THEIRS);
-  assert.equal(withAdopted(promised, vote, sight), undefined);
-  assert.equal(withAdopted(promised, { ...vote, settled: true }, sight)?.genesis, THEIRS);
+  assert.equal(withAdopted({}, vote, observation)?.genesis, THEIRS);
+  assert.equal(withAdopted(promised, vote, observation), undefined);
+  assert.equal(withAdopted(promised, { ...vote, settled: true }, observation)?.genesis, THEIRS);
 });
 
 test('a vote is a promise, and the data of the cluster before becomes stale', () => {
   const vote = { genesis: LATER, before: OURS, held: false, settled: false };
-  const after = withAdopted({ genesis: OURS, promise: promiseOf(OURS, 1) }, vote, sight);
+  const after = withAdopted({ genesis: OURS, promise: promiseOf(OURS, 1) }, vote, observation);
   assert.deepEqual([after?.promise, after?.staleData], [promiseOf(LATER, 2), true]);
-  assert.equal(withAdopted({ genesis: THEIRS }, vote, sight), undefined, 'it has changed meanwhile');
+  assert.equal(withAdopted({ genesis: THEIRS }, vote, observation), undefined, 'it has changed meanwhile');
 });
 
 test('a founder that returns to its cluster never begins it again', () => {
   const back = { genesis: OURS, before: undefined, held: false, settled: true };
-  assert.equal(withAdopted({}, back, sight)?.started, true);
+  assert.equal(withAdopted({}, back, observation)?.started, true);
 });
 
 test('a majority of the expected machines confirms a genesis, this node included', () => {

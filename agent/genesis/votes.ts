@@ -41,25 +41,25 @@ interface Adoption {
 export function withAdopted(
   durable: Durable,
   { genesis, before, held, settled }: Adoption,
-  sight: Observation,
+  observation: Observation,
 ): Durable | undefined {
   if (durable.genesis?.uuid !== before?.uuid) return undefined;
-  if (!settled && !held && !mayVote(durable, genesis, sight)) return undefined;
+  if (!settled && !held && !mayVote(durable, genesis, observation)) return undefined;
   return {
     promise: raised(durable.promise, genesis),
     genesis,
     confirmed: held,
     ...(before ? { staleData: true } : {}),
     // We founded it once, and have left it since: what others carry has begun, and never begins again.
-    ...(genesis.founder === sight.self ? { started: true } : {}),
+    ...(genesis.founder === observation.self ? { started: true } : {}),
   };
 }
 
 /** Enough nodes carry our genesis: from here on this node never leaves it for a vote. */
-export function withConfirmation(durable: Durable, sight: Observation): Durable | undefined {
+export function withConfirmation(durable: Durable, observation: Observation): Durable | undefined {
   const { genesis, confirmed } = durable;
   if (genesis === undefined || confirmed) return undefined;
-  const carriers = new Set([...carriersOf(genesis, sight), sight.self]);
+  const carriers = new Set([...carriersOf(genesis, observation), observation.self]);
   return isConfirmed(genesis, [...carriers]) ? { ...durable, confirmed: true } : undefined;
 }
 

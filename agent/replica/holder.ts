@@ -104,8 +104,8 @@ export function startHolder(deps: HolderDeps): Holder {
     if (copies.length > 1) togetherMs = nowMs;
     /** They have it since it was committed. */
     const more = copies.filter((id) => !record.copies.includes(id));
-    const sight = { isFirst: record.at === '', dueMs: source.dueMs(), takenMs, committedMs };
-    const step = planHolder({ ...sight, hasNewCopies: more.length > 0 }, nowMs);
+    const observation = { isFirst: record.at === '', dueMs: source.dueMs(), takenMs, committedMs };
+    const step = planHolder({ ...observation, hasNewCopies: more.length > 0 }, nowMs);
     if (step.act === 'take') {
       await take(false, false);
       // Files that are in memory are read without a pause: whatever is due at once, others have their turn.

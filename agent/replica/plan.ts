@@ -1,4 +1,4 @@
-interface HolderSight {
+interface HolderObservation {
   /** No generation was ever committed: the first one is taken also when the folder is empty. */
   readonly isFirst: boolean;
   /** When to take what changed; undefined for nothing. */
@@ -23,11 +23,11 @@ const SETTLED_MS = 1_000;
 const APART_MS = 200;
 
 /** What the holder of a state does next. Pure. */
-export function planHolder(sight: HolderSight, nowMs: number): HolderStep {
-  const takeMs = Math.max(sight.dueMs ?? Number.POSITIVE_INFINITY, sight.takenMs + APART_MS);
-  if (sight.isFirst || nowMs >= takeMs) return { act: 'take' };
+export function planHolder(observation: HolderObservation, nowMs: number): HolderStep {
+  const takeMs = Math.max(observation.dueMs ?? Number.POSITIVE_INFINITY, observation.takenMs + APART_MS);
+  if (observation.isFirst || nowMs >= takeMs) return { act: 'take' };
   // Copies that catch up a moment later are recorded with the next generation, or once there is none.
-  const recordMs = sight.hasNewCopies ? sight.committedMs + SETTLED_MS : Number.POSITIVE_INFINITY;
+  const recordMs = observation.hasNewCopies ? observation.committedMs + SETTLED_MS : Number.POSITIVE_INFINITY;
   if (nowMs >= recordMs) return { act: 'record' };
   return { act: 'wait', ms: Math.min(IDLE_MS, takeMs - nowMs, recordMs - nowMs) };
 }

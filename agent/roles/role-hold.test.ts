@@ -15,22 +15,22 @@ const TIMING = timingOf(10);
 const KEY = { id: 'B', attempt: 'x.1', createRevision: '5', modRevision: '5', leaseMs: 10_000 };
 
 /** Five calm candidates, one of whom holds the role. */
-async function settledNetwork(): Promise<{ arena: SimulatedNetwork; holder: Machine }> {
-  const arena = simulateNetwork({ count: 5, random: randomFrom(1).next });
-  for (const { path } of arena.machines) path.calm = true;
-  await arena.time.run(20_000, () => {});
-  const [holder] = arena.active();
+async function settledNetwork(): Promise<{ network: SimulatedNetwork; holder: Machine }> {
+  const network = simulateNetwork({ count: 5, random: randomFrom(1).next });
+  for (const { path } of network.machines) path.calm = true;
+  await network.time.run(20_000, () => {});
+  const [holder] = network.active();
   assert.ok(holder);
-  return { arena, holder };
+  return { network, holder };
 }
 
 /** When another unit runs, in ms from now. */
-async function untilHeldByAnother(arena: SimulatedNetwork, before: Machine): Promise<number> {
-  const startMs = arena.time.nowMs();
+async function untilHeldByAnother(network: SimulatedNetwork, before: Machine): Promise<number> {
+  const startMs = network.time.nowMs();
   let heldMs: number | undefined;
-  await arena.time.run(startMs + 30_000, () => {
-    const other = arena.active().find((machine) => machine !== before);
-    if (other !== undefined) heldMs ??= arena.time.nowMs() - startMs;
+  await network.time.run(startMs + 30_000, () => {
+    const other = network.active().find((machine) => machine !== before);
+    if (other !== undefined) heldMs ??= network.time.nowMs() - startMs;
   });
   return heldMs ?? Number.POSITIVE_INFINITY;
 }
@@ -54,52 +54,52 @@ test('a key is silent since it was first seen unchanged, for the longer of two l
 });
 
 test('a released role is held elsewhere within a second of its stop', async () => {
-  const { arena, holder } = await settledNetwork();
-  const startMs = arena.time.nowMs();
+  const { network, holder } = await settledNetwork();
+  const startMs = network.time.nowMs();
   let stoppedMs = 0;
   let heldMs = 0;
   void holder.seat?.tenure.resign('the test says so');
-  await arena.time.run(startMs + 20_000, () => {
-    if (!holder.unitRuns) stoppedMs ||= arena.time.nowMs();
-    if (arena.active().some((machine) => machine !== holder)) heldMs ||= arena.time.nowMs();
+  await network.time.run(startMs + 20_000, () => {
+    if (!holder.unitRuns) stoppedMs ||= network.time.nowMs();
+    if (network.active().some((machine) => machine !== holder)) heldMs ||= network.time.nowMs();
   });
   assert.ok(stoppedMs > 0 && heldMs > stoppedMs && heldMs - stoppedMs < 1_000, `${heldMs - stoppedMs} ms`);
 });
 
 test('the role of a killed agent is held elsewhere within a second after its lease', async () => {
-  const { arena, holder } = await settledNetwork();
+  const { network, holder } = await settledNetwork();
   holder.crash(60_000);
-  const ms = await untilHeldByAnother(arena, holder);
+  const ms = await untilHeldByAnother(network, holder);
   assert.ok(ms > 7_000 && ms < 11_500, `${ms} ms`);
 });
 
 test('an isolated holder has stopped before another one starts', async () => {
-  const { arena, holder } = await settledNetwork();
+  const { network, holder } = await settledNetwork();
   holder.path.cut = true;
-  const startMs = arena.time.nowMs();
+  const startMs = network.time.nowMs();
   let stoppedMs = 0;
-  arena.time.after(12_000, () => {});
-  await arena.time.run(startMs + 12_000, () => {
-    assert.ok(arena.active().length <= 1);
-    if (!holder.unitRuns) stoppedMs ||= arena.time.nowMs() - startMs;
+  network.time.after(12_000, () => {});
+  await network.time.run(startMs + 12_000, () => {
+    assert.ok(network.active().length <= 1);
+    if (!holder.unitRuns) stoppedMs ||= network.time.nowMs() - startMs;
   });
   assert.ok(stoppedMs > 4_000 && stoppedMs < 9_500, `${stoppedMs} ms`);
-  assert.equal(arena.active().length, 1);
+  assert.equal(network.active().length, 1);
 });
 
 test('a machine that slept past its lease stops its role as soon as it wakes', async () => {
-  const { arena, holder } = await settledNetwork();
+  const { network, holder } = await settledNetwork();
   holder.sleep('machine', 25_000);
-  await arena.time.run(arena.time.nowMs() + 24_999, () => {});
+  await network.time.run(network.time.nowMs() + 24_999, () => {});
   assert.ok(holder.unitRuns, 'asleep, it cannot have stopped');
-  await arena.time.run(arena.time.nowMs() + 2, () => assert.ok(arena.active().length <= 1));
+  await network.time.run(network.time.nowMs() + 2, () => assert.ok(network.active().length <= 1));
   assert.ok(!holder.unitRuns);
 });
 
 test('a failing role moves to another node, and stays away for a while', async () => {
-  const { arena, holder } = await settledNetwork();
+  const { network, holder } = await settledNetwork();
   holder.healthy = false;
-  assert.ok((await untilHeldByAnother(arena, holder)) < 15_000);
+  assert.ok((await untilHeldByAnother(network, holder)) < 15_000);
   assert.ok(!holder.unitRuns);
 });
 
@@ -141,36 +141,36 @@ test('a start that fails because of etcd does not count against the node', async
 });
 
 test('a moved role is held by the other node as soon as its holder has stopped', async () => {
-  const { arena, holder } = await settledNetwork();
-  const target = arena.machines.findLast((machine) => machine !== holder);
+  const { network, holder } = await settledNetwork();
+  const target = network.machines.findLast((machine) => machine !== holder);
   assert.ok(target);
-  arena.move(target);
-  await arena.time.run(arena.time.nowMs() + 6_000, () => assert.ok(arena.active().length <= 1));
-  assert.deepEqual(arena.active(), [target]);
+  network.move(target);
+  await network.time.run(network.time.nowMs() + 6_000, () => assert.ok(network.active().length <= 1));
+  assert.deepEqual(network.active(), [target]);
 });
 
 test('a role moves back at once, without the pause of its former holder', async () => {
-  const { arena, holder } = await settledNetwork();
-  const target = arena.machines.find((machine) => machine !== holder);
+  const { network, holder } = await settledNetwork();
+  const target = network.machines.find((machine) => machine !== holder);
   assert.ok(target);
-  arena.move(target);
-  await arena.time.run(arena.time.nowMs() + 5_000, () => {});
-  assert.deepEqual(arena.active(), [target]);
-  arena.move(holder);
-  await arena.time.run(arena.time.nowMs() + 5_000, () => {});
-  assert.deepEqual(arena.active(), [holder]);
+  network.move(target);
+  await network.time.run(network.time.nowMs() + 5_000, () => {});
+  assert.deepEqual(network.active(), [target]);
+  network.move(holder);
+  await network.time.run(network.time.nowMs() + 5_000, () => {});
+  assert.deepEqual(network.active(), [holder]);
 });
 
 test('a node that takes a role because the target of a move failed keeps it', async () => {
-  const { arena, holder } = await settledNetwork();
-  const target = arena.machines.find((machine) => machine !== holder);
+  const { network, holder } = await settledNetwork();
+  const target = network.machines.find((machine) => machine !== holder);
   assert.ok(target);
   target.crash(600_000);
-  arena.move(target);
-  await arena.time.run(arena.time.nowMs() + 20_000, () => {});
-  const [next] = arena.active();
+  network.move(target);
+  await network.time.run(network.time.nowMs() + 20_000, () => {});
+  const [next] = network.active();
   assert.ok(next !== undefined && next !== target, 'a lease later another has it');
-  await arena.time.run(arena.time.nowMs() + 60_000, () => assert.deepEqual(arena.active(), [next]));
+  await network.time.run(network.time.nowMs() + 60_000, () => assert.deepEqual(network.active(), [next]));
 });
 
 const SITUATION: Situation = {

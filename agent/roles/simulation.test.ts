@@ -30,46 +30,46 @@ async function runSchedule(
   changing = false,
 ): Promise<Result> {
   const { next: random } = randomFrom(seed * 2654435761);
-  const arena = simulateNetwork({ count: 5, random, guarded, ...(timing === undefined ? {} : { timing }) });
+  const network = simulateNetwork({ count: 5, random, guarded, ...(timing === undefined ? {} : { timing }) });
   let overlap: string | undefined;
   let tenures = 0;
   let last: Machine | undefined;
   const check = () => {
-    const active = arena.active();
-    if (active.length > 1) overlap ??= `${active.map(({ id }) => id.at(-1))} at ${arena.time.nowMs()} ms`;
+    const active = network.active();
+    if (active.length > 1) overlap ??= `${active.map(({ id }) => id.at(-1))} at ${network.time.nowMs()} ms`;
     if (active[0] !== undefined && active[0] !== last) {
       last = active[0];
       tenures += 1;
     }
   };
   const trouble = () => {
-    if (arena.time.nowMs() >= TROUBLE_MS) return;
-    disturb(arena, random);
-    arena.time.after(200 + random() * 6_000, trouble);
+    if (network.time.nowMs() >= TROUBLE_MS) return;
+    disturb(network, random);
+    network.time.after(200 + random() * 6_000, trouble);
   };
-  arena.time.after(random() * 3_000, trouble);
+  network.time.after(random() * 3_000, trouble);
   const change = () => {
-    const [machine, lease] = [pick(arena.machines, random), pick(LEASES, random)];
+    const [machine, lease] = [pick(network.machines, random), pick(LEASES, random)];
     machine.useLease(lease);
-    if (arena.time.nowMs() < TROUBLE_MS) arena.time.after(random() * 4_000, change);
+    if (network.time.nowMs() < TROUBLE_MS) network.time.after(random() * 4_000, change);
   };
   if (changing) change();
-  await arena.time.run(TROUBLE_MS, check);
-  for (const machine of arena.machines) {
+  await network.time.run(TROUBLE_MS, check);
+  for (const machine of network.machines) {
     machine.healthy = true;
     Object.assign(machine.path, { cut: false, calm: true });
   }
-  await arena.time.run(TROUBLE_MS + PEACE_MS, check);
-  return { overlap, heldAtEnd: arena.active().length === 1, tenures };
+  await network.time.run(TROUBLE_MS + PEACE_MS, check);
+  return { overlap, heldAtEnd: network.active().length === 1, tenures };
 }
 
 function pick<T>(list: readonly T[], random: () => number): T {
   return list[Math.floor(random() * list.length)] as T;
 }
 
-function disturb(arena: SimulatedNetwork, random: () => number): void {
-  const holder = arena.active()[0];
-  const any = arena.machines[Math.floor(random() * arena.machines.length)] as Machine;
+function disturb(network: SimulatedNetwork, random: () => number): void {
+  const holder = network.active()[0];
+  const any = network.machines[Math.floor(random() * network.machines.length)] as Machine;
   const machine = holder !== undefined && random() < 0.6 ? holder : any;
   const choice = Math.floor(random() * 7);
   if (choice <= 1) machine.path.cut = !machine.path.cut;

@@ -23,7 +23,7 @@ interface Agreeing {
   /** Tell the leader's agent what this node needs. */
   report(view: View, self: string, own: Report): Promise<void>;
   /** As the agent beside the Raft leader. */
-  lead(view: View, sight: Pick<AgreementFacts, 'self' | 'nowMs' | 'voters'>): Promise<void>;
+  lead(view: View, observation: Pick<AgreementFacts, 'self' | 'nowMs' | 'voters'>): Promise<void>;
   /** Another one leads. */
   follow(): void;
 }
@@ -51,8 +51,8 @@ export function createAgreeing({ client, log }: AgreeingDeps): Agreeing {
       const mark = `report ${own.need} ${own.runs} ${own.fixed}`;
       await write(mark, () => client.put(KEYS.timersOf(self), JSON.stringify(own)));
     },
-    async lead(view, sight) {
-      const planned = planAgreement({ ...factsOf(view, sight.self), ...sight, patience });
+    async lead(view, observation) {
+      const planned = planAgreement({ ...factsOf(view, observation.self), ...observation, patience });
       patience = planned.patience;
       const { step } = planned;
       if (step.kind === 'none') return;

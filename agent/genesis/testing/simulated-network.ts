@@ -98,7 +98,7 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
         const founding = createFounding({
           self: identity,
           keeper,
-          sight: () => observationOf(machine, run),
+          observation: () => observationOf(machine, run),
           call: (to, kind, body) => call(machine, run, to, kind, body),
           randomUuid: () => `${String(++uuids).padStart(8, '0')}-0000-4000-8000-000000000000`,
           log: QUIET,
