@@ -1,4 +1,5 @@
 /** What the agents in the containers say of themselves. */
+import { OperatorError } from '../errors.ts';
 import { z } from 'zod';
 import { targetVoters } from '../../agent/etcd/target-voters.ts';
 import type { Engine } from './engine.ts';
@@ -51,6 +52,15 @@ const FRESH_MS = 10_000;
  * `node-agent` takes half a second of a processor, which nodes that are coming up need for themselves.
  */
 export async function agentStatus(engine: Engine, container: string): Promise<AgentStatus | string> {
+  try {
+    return await askAgent(engine, container);
+  } catch (error) {
+    if (!(error instanceof OperatorError && error.code === 'command.timeout')) throw error;
+    return `its agent did not answer within ${ANSWER_LIMIT_MS / 1_000} s`;
+  }
+}
+
+async function askAgent(engine: Engine, container: string): Promise<AgentStatus | string> {
   const written = await engine.try(['exec', container, ...WRITTEN], { timeoutMs: ANSWER_LIMIT_MS });
   const fresh = freshIn(written.stdout);
   if (fresh !== undefined) return fresh;
