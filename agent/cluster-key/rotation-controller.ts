@@ -100,7 +100,7 @@ export function rotationController(deps: RotationDeps): Controller {
         if (status === 'alive') seenMs.set(id, nowMs);
       }
       if (!identity || identity instanceof AgentError) return {};
-      const held = await keys.load();
+      const held = active || nowMs >= lookMs ? await keys.load() : keys.now();
       const consensus = view.get('consensus');
       if (held === undefined || consensus?.genesis === undefined || consensus.endpoints.length === 0) {
         return { againMs: IDLE_MS };

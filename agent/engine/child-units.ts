@@ -89,11 +89,12 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
       await terminate(name, record, timeoutMs);
     },
 
-    async observe(name) {
+    async observe(name, more) {
       const record = await load(name);
-      const lastLines = await logs.lastLines(logOf(name), 20);
+      const runs = record !== undefined && children.isRunning(record);
+      const lastLines = runs && more === undefined ? [] : await logs.lastLines(logOf(name), 20);
       if (record === undefined) return { state: 'stopped', lastLines };
-      if (children.isRunning(record)) {
+      if (runs) {
         return { state: 'running', pid: record.pid, configDigest: record.configDigest, lastLines };
       }
       const end = ends.get(name);
