@@ -32,6 +32,8 @@ const FAREWELL_MS = 1_000;
 
 /** A start, or rare work, needs much of the program once; waiting needs a small part of it. */
 const RELEASE_MS = 60_000;
+/** After the first time, only each fifth: the pages that are still needed must come back. */
+const RELEASES_APART = 5;
 
 interface DaemonInputs {
   readonly paths: Paths;
@@ -77,7 +79,9 @@ export async function runDaemon({
     cluster?.api,
   );
   const publish = createPublisher(paths, log);
+  let minutes = 0;
   const stopReleasing = clock.every(RELEASE_MS, () => {
+    if (minutes++ % RELEASES_APART !== 0) return;
     memory.releaseUnused().catch((error: unknown) => {
       log.warning('could not release memory', { reason: String(error) });
     });
@@ -94,6 +98,7 @@ export async function runDaemon({
   let announced: string | undefined;
   const logStatus = createStatusLog(log, status);
   let starting = true;
+  let isSkipped = false;
 
   while (!stop.aborted) {
     const newMark = await offersMark(paths).catch((error: unknown) => String(error));
@@ -107,8 +112,10 @@ export async function runDaemon({
     cluster?.takeFacts(facts);
     refresh();
     logStatus(status, boottime.sinceBootMs() - (standing?.sinceMs ?? startedMs));
-    await publish(statusDocument(status, cluster?.view()));
     const line = headline(status);
+    // A ready node has little news: each second pass does.
+    isSkipped = !isSkipped && status.state === 'ready' && line === announced;
+    if (!isSkipped) await publish(statusDocument(status, cluster?.view()));
     if (line !== announced) {
       // Not awaited: systemd may be slow, and our own work continues.
       void tell(...(stopWatchdog === undefined ? ['READY=1'] : []), `STATUS=${line}`).then((heard) => {

@@ -14,7 +14,8 @@ import { idleUsage, medianOf } from './node-usage.ts';
 const [commit = 'HEAD'] = process.argv.slice(2);
 /** By then an agent has released the memory of its start. */
 const CALM_MS = 70_000;
-const IDLE_MS = 120_000;
+/** All that an idle agent repeats within minutes falls into this time. */
+const IDLE_MS = 300_000;
 const RSS_MB = 75;
 
 await using made = new AsyncDisposableStack();

@@ -49,7 +49,8 @@ export function haltController({
           log.info('the node participates in its cluster again', { after: stopped });
           again();
         }
-        return { againMs: LOOK_MS };
+        // The engine calls when a halt begins.
+        return {};
       }
       if (stopped === undefined) {
         log.warning('the node does not participate in its cluster', { reason: why.code });

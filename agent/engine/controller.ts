@@ -104,8 +104,12 @@ export function runControllers(inputs: EngineInputs): Engine {
       (found) => conditions.set(controller.name, found),
     ),
   );
+  let wasHalted = false;
   // At once, also while a pass of before is under way or a controller waits for its next one.
   const stopLooking = clock.aboutEvery(HALTED_MS, () => {
+    if (halted() !== wasHalted) for (const bell of bells.values()) bell.ring();
+    wasHalted = halted();
+    if (!wasHalted) return;
     for (const controller of controllers.filter(rests)) {
       conditions.delete(controller.name);
       for (const output of controller.outputs) store.remove(output);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { cardFacts } from '../discovery/card.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Resources } from '../engine/resources.ts';
@@ -16,6 +17,8 @@ export type Observed = Partial<Resources> & {
  * then only conditions and refusals are news. Pure.
  */
 export function changesBetween(before: Observed, after: Observed): Happening[] {
+  // Most looks: resources that have not changed are the same objects.
+  if (isDeepStrictEqual(before, after)) return [];
   const nameOf = namesFrom(before, after);
   return [
     ...genesisChanges(before, after, nameOf),

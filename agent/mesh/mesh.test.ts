@@ -130,7 +130,7 @@ inNamespaces(import.meta.filename, () => {
     await nodes[0].until('two peers again', ({ last }) => last.mesh?.peers.length === 1);
   });
 
-  test('a restarted agent keeps interface and sessions, and drops addresses it does not hold', async () => {
+  test('a restarted agent keeps interface and sessions, and a service address until its release', async () => {
     await nodes[1].command({ hold: '10.42.255.2' });
     const [stamp, index] = [stampOf(machines[1]), indexOf(machines[1])];
     await nodes[1].kill();
@@ -143,6 +143,8 @@ inNamespaces(import.meta.filename, () => {
     assert.equal(nodes[1].last.mesh?.address, addresses[1]);
     assert.equal(indexOf(machines[1]), index);
     assert.ok(stampOf(machines[1]) >= stamp);
+    assert.ok(machines[1].run('ip', 'address', 'show', 'wg0').includes('10.42.255.2'));
+    await nodes[1].command({ release: '10.42.255.2' });
     assert.ok(!machines[1].run('ip', 'address', 'show', 'wg0').includes('10.42.255.2'));
   });
 

@@ -52,11 +52,7 @@ export interface RoleWatch {
 
 export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   const { role, world, instance, client, time, log, effects, changed } = deps;
-  const paceOf = ({ leaseSeconds, slack }: Pick<World, 'leaseSeconds' | 'slack'>): Pace => ({
-    timing: deps.timing ?? timingOf(leaseSeconds),
-    slack,
-  });
-  let { timing } = paceOf(world);
+  let { timing } = paceOf(world, deps.timing);
   const address =
     role.serviceAddress === undefined ? undefined : serviceAddress(world.range, role.serviceAddress);
   let sighting: Sighting | undefined;
@@ -71,7 +67,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     role: role.name,
     client,
     time,
-    pace: paceOf(world),
+    pace: paceOf(world, deps.timing),
     effects: effects(address),
     holder: { id: world.me, ...(address === undefined ? {} : { address }) },
     instance,
@@ -91,10 +87,11 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   });
 
   const see = (key: SeenKey | undefined) => {
+    const isNews = tenure.state !== 'idle' || !isBeat(sighting?.key, key);
     sighting = sighted(sighting, key, time.nowMs());
     former = key?.id ?? former;
     tenure.witness(key);
-    changed();
+    if (isNews) changed();
   };
 
   const attempt = async (silent: SeenKey | undefined): Promise<void> => {
@@ -114,7 +111,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     see,
     decide(now) {
       const nowMs = time.nowMs();
-      const pace = paceOf(now);
+      const pace = paceOf(now, deps.timing);
       timing = pace.timing;
       tenure.adapt(pace);
       const may = mayRun(role, now, tenure.state === 'idle');
@@ -147,6 +144,18 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
       };
     },
   };
+}
+
+function paceOf(
+  { leaseSeconds, slack }: Pick<World, 'leaseSeconds' | 'slack'>,
+  timing = timingOf(leaseSeconds),
+): Pace {
+  return { timing, slack };
+}
+
+/** It only puts off the end of the lease, at which a candidate decides again anyway. */
+function isBeat(before: SeenKey | undefined, key: SeenKey | undefined): boolean {
+  return key !== undefined && before?.createRevision === key.createRevision && before.leaseMs === key.leaseMs;
 }
 
 function stateOf(

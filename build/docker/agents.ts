@@ -1,7 +1,8 @@
 /** What the agents in the containers say of themselves. */
-import { OperatorError } from '../errors.ts';
+
 import { z } from 'zod';
 import { targetVoters } from '../../agent/etcd/target-voters.ts';
+import { OperatorError } from '../errors.ts';
 import type { Engine } from './engine.ts';
 
 const statusSchema = z.looseObject({
@@ -44,7 +45,7 @@ const ANSWER_LIMIT_MS = 20_000;
 /** What the agent last wrote, see agent/api/last-known.ts, and ms since boot. */
 const WRITTEN = ['cat', '/run/clusteros/status.json', '/proc/uptime'];
 const writtenSchema = z.looseObject({ atMs: z.number(), status: statusSchema });
-/** An agent that is well writes it every two seconds. */
+/** An agent that is well writes it every two to four seconds. */
 const FRESH_MS = 10_000;
 
 /**
