@@ -29,6 +29,7 @@ const [old, fresh] = [await clusterOf(clone, 'old'), await clusterOf(ROOT, 'new'
 await clock.pause(CALM_MS);
 const usages = await Promise.all([idleUsage(old, IDLE_MS), idleUsage(fresh, IDLE_MS)]);
 const [before, now] = [medianOf(usages[0]), medianOf(usages[1])];
+const [allBefore = 0, allNow = 0] = usages.map((nodes) => nodes.reduce((sum, it) => sum + it.agentCpu, 0));
 const rows = [
   ['an idle node of three', commit, 'now', 'aim'],
   [
@@ -38,10 +39,16 @@ const rows = [
     `${RSS_MB} MB: ${verdict(now.agentRssMiB * 2 ** 20 <= RSS_MB * 1e6)}`,
   ],
   [
-    'CPU of the agent, %',
+    'CPU of the median agent, %',
     before.agentCpu.toFixed(2),
     now.agentCpu.toFixed(2),
     `no more: ${verdict(now.agentCpu <= before.agentCpu)}`,
+  ],
+  [
+    'CPU of all three, one with the page, %',
+    allBefore.toFixed(2),
+    allNow.toFixed(2),
+    `no more: ${verdict(allNow <= allBefore)}`,
   ],
 ];
 process.stdout.write(table(rows));
