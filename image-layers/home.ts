@@ -1,37 +1,27 @@
-import { SHARED_HOMES } from '../agent/config/home.ts';
+import { HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
+import { HOME_RUN, HOME_SERVER_FILES, homeUnit } from './home-server.ts';
 import type { Layer, LayerFile } from './layer.ts';
+import { STATE_MOUNT } from './state.ts';
 
 const UNIT = 'home-shared';
-/** It is there while this node has the shared home directories, or serves them. */
-const READY = '/run/clusteros/home/ready';
+/** It is there once this node has mounted the shared home directories. */
+const READY = `${HOME_RUN}/ready`;
 /** Written when they did not answer: the next logins do not ask again at once. */
-const SILENT = '/run/clusteros/home/silent';
+const SILENT = `${HOME_RUN}/silent`;
 
-/** What the agent starts: on one node the server, on the others the mount. */
-const ENGINES: readonly LayerFile[] = [
-  {
-    path: '/etc/systemd/system/clusteros-node-home.service',
-    mode: 0o644,
-    text: `[Unit]
-Description=Cluster-OS shared home directories
-# Started by node-agent.service, and not stopped with it: jobs go on.
-StartLimitIntervalSec=0
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-# HOME_SOURCE, HOME_TYPE and HOME_OPTIONS: written by the agent before it starts the unit.
-EnvironmentFile=/run/clusteros/units/node-home.env
-ExecStart=/usr/lib/clusteros/mount-home
-ExecStopPost=/usr/lib/clusteros/mount-home --end
-Restart=no
-`,
-  },
+/** On every node; the server mounts its own folder. */
+const MOUNT: readonly LayerFile[] = [
+  homeUnit(
+    'node-home',
+    'shared home directories',
+    `ExecStart=/usr/lib/clusteros/mount-home
+ExecStopPost=/usr/lib/clusteros/mount-home --end`,
+  ),
   {
     path: '/usr/lib/clusteros/mount-home',
     mode: 0o755,
     text: `#!/bin/sh
-# Mounts the shared home directories when somebody enters them: neither a start nor a stop of the machine waits for them.
+# Mounts the shared home directories as soon as they answer: neither a start nor a stop of the machine waits for them.
 set -eu
 units=/run/systemd/system
 if [ "\${1:-}" = --end ]; then
@@ -42,14 +32,20 @@ if [ "\${1:-}" = --end ]; then
   timeout --signal=KILL 5 umount --internal-only --no-canonicalize --lazy ${SHARED_HOMES} || true
   systemctl stop ${UNIT}.automount ${UNIT}.mount || true
   rm -f $units/${UNIT}.automount $units/${UNIT}.mount
-  exec systemctl daemon-reload
+  exit 0
 fi
+# /home is a folder of it: the mount would appear there too, where ProtectHome= does not hide it from services.
+! mountpoint -q ${STATE_MOUNT} || mount --make-private ${STATE_MOUNT}
+# systemd would create it, without its quota.
+while [ "$HOME_SOURCE" = ${HOME_STORE} ] && [ ! -d ${HOME_STORE} ]; do sleep 1; done
 # A specifier of systemd begins with %.
 plain() { printf '%s' "$1" | sed 's/%/%%/g'; }
-mkdir -p ${SHARED_HOMES} ${READY.replace(/\/\w+$/, '')} $units
+mkdir -p ${SHARED_HOMES} ${HOME_RUN} $units
 cat >$units/${UNIT}.mount <<END
 [Unit]
 Description=Shared home directories
+# At the limit systemd would give up the automount too.
+StartLimitIntervalSec=0
 [Mount]
 What=$(plain "$HOME_SOURCE")
 Where=${SHARED_HOMES}
@@ -68,104 +64,14 @@ DirectoryMode=0755
 END
 systemctl daemon-reload
 systemctl start ${UNIT}.automount
+# Once for each image. An emulated machine takes a minute for it. In its own unit: nothing interrupts it.
+grep -q home-session /etc/pam.d/common-session || systemd-run --quiet --collect --wait \\
+  --setenv=DEBIAN_FRONTEND=noninteractive pam-auth-update --enable clusteros-home
+# Not by entering them: meanwhile everybody who lists /home would wait too.
+until systemctl start ${UNIT}.mount; do sleep 5; done
 rm -f ${SILENT}
 : >${READY}
-# Once for each image. An emulated machine takes a minute for it.
-grep -q home-session /etc/pam.d/common-session || systemd-run --quiet --collect --no-block \
-  --setenv=DEBIAN_FRONTEND=noninteractive pam-auth-update --enable clusteros-home
-`,
-  },
-  {
-    path: '/etc/systemd/system/clusteros-node-home-server.service',
-    mode: 0o644,
-    text: `[Unit]
-Description=Cluster-OS server of home directories (NFS)
-Documentation=man:exports(5)
-# Started by node-agent.service, and not stopped with it: jobs go on.
-Requires=proc-fs-nfsd.mount
-After=proc-fs-nfsd.mount
-StartLimitIntervalSec=0
-
-[Service]
-# The address in the mesh, and its range: written by the agent before it starts the unit.
-EnvironmentFile=/run/clusteros/units/node-home-server.env
-ExecStartPre=/usr/lib/clusteros/serve-home $ARGUMENTS
-ExecStart=/usr/sbin/rpc.mountd --foreground --no-nfs-version 2 --no-nfs-version 3
-ExecStopPost=/usr/lib/clusteros/serve-home --end
-Restart=no
-TimeoutStopSec=10
-`,
-  },
-  {
-    path: '/usr/lib/clusteros/serve-home',
-    mode: 0o755,
-    text: `#!/bin/sh
-# Serves the home directories of all accounts to the mesh: serve-home ADDRESS RANGE
-set -eu
-if [ "$1" = --end ]; then
-  systemctl stop --no-block clusteros-home-folders.path || true
-  # Left alone it would fill the journal with "pipe read failed" (2.8.3).
-  systemctl stop nfsdcld.service || true
-  rpc.nfsd 0 || true
-  exec exportfs -au
-fi
-mkdir -p ${SHARED_HOMES} ${READY.replace(/\/\w+$/, '')}
-exportfs -o rw,sync,no_subtree_check,root_squash "$2:${SHARED_HOMES}"
-# It remembers the clients over a restart, so that their locks and open files survive it.
-systemctl restart nfsdcld.service
-# Only version 4: it has one port, and needs no other service.
-rpc.nfsd --no-nfs-version 3 --host "$1" 16
-systemctl start clusteros-home-folders.path
-/usr/lib/clusteros/make-homes
-: >${READY}
-`,
-  },
-];
-
-/** The server makes the home directories: root of the other nodes may not. */
-const FOLDERS: readonly LayerFile[] = [
-  {
-    path: '/etc/systemd/system/clusteros-home-folders.path',
-    mode: 0o644,
-    text: `[Unit]
-Description=Watch the accounts of the cluster
-
-[Path]
-PathChanged=/etc/userdb
-`,
-  },
-  {
-    path: '/etc/systemd/system/clusteros-home-folders.service',
-    mode: 0o644,
-    text: `[Unit]
-Description=Make the home directories of new accounts
-StartLimitIntervalSec=0
-
-[Service]
-Type=oneshot
-ExecStart=/usr/lib/clusteros/make-homes
-`,
-  },
-  {
-    path: '/usr/lib/clusteros/make-homes',
-    mode: 0o755,
-    text: `#!/bin/sh
-# A home directory for each account that has none. One that is there stays as it is, whoever it belongs to.
-set -eu
-umask 077
-cd ${SHARED_HOMES}
-for record in /etc/userdb/*.user; do
-  name=\${record##*/}
-  name=\${name%.user}
-  # Records have a second name, which is the id.
-  case $name in [0-9]* | '*') continue ;; esac
-  [ ! -e "$name" ] || continue
-  case $(getent passwd "$name") in *:${SHARED_HOMES}/"$name":*) ;; *) continue ;; esac
-  rm -rf ".new-$name"
-  cp -rT /etc/skel ".new-$name"
-  chown -R "$name:" ".new-$name"
-  mv -T ".new-$name" "$name"
-done
+exec sleep infinity
 `,
   },
 ];
@@ -176,14 +82,15 @@ const LOGINS: readonly LayerFile[] = [
     path: '/usr/lib/clusteros/home-answers',
     mode: 0o755,
     text: `#!/bin/sh
-# Whether the shared home directories answer, said within three seconds. Silent ones are asked again after half a minute.
+# Whether the shared home directories answer, said within two seconds. Silent ones are asked again after half a minute.
 [ -e ${READY} ] || exit 1
-[ -z "$(find ${SILENT} -newermt '-30 seconds' 2>/dev/null)" ] || exit 1
-# A server must answer this itself: no cache does. What waits for NFS can only be killed.
-if timeout --signal=KILL 3 stat --file-system ${SHARED_HOMES}/. >/dev/null 2>&1; then
-  rm -f ${SILENT}
-  exit 0
-fi
+[ ! -e ${SILENT} ] || [ -z "$(find ${SILENT} -newermt '-30 seconds' 2>/dev/null)" ] || exit 1
+# No cache knows this name, and a server that has just restarted answers everything but the opening of a file.
+# What waits for NFS can only be killed.
+read -r name </proc/sys/kernel/random/uuid
+case $(LC_ALL=C timeout --foreground --signal=KILL 2 cat "${SHARED_HOMES}/.$name" 2>&1) in
+  *'No such file'* | *'Permission denied'*) exit 0 ;;
+esac
 : >${SILENT}
 exit 1
 `,
@@ -194,7 +101,9 @@ exit 1
     text: `#!/bin/sh
 # By pam_exec(8): fails when the session needs a temporary home directory.
 [ "$PAM_TYPE" = open_session ] || exit 0
-home=$(getent passwd "$PAM_USER" | cut -d: -f6)
+home=$(getent passwd "$PAM_USER")
+home=\${home%:*}
+home=\${home##*:}
 case $home in ${SHARED_HOMES}/*) ;; *) exit 0 ;; esac
 if /usr/lib/clusteros/home-answers; then
   timeout --signal=KILL 3 test -d "$home" && exit 0
@@ -264,15 +173,17 @@ AuthorizedKeysCommandUser root
 export const home: Layer = {
   name: 'home',
   summary: 'shared home directories over NFS',
-  packages: { all: ['nfs-kernel-server'] },
-  files: [...ENGINES, ...FOLDERS, ...LOGINS],
+  packages: { all: ['nfs-kernel-server', 'quota', 'rsync'] },
+  files: [...MOUNT, ...HOME_SERVER_FILES, ...LOGINS],
   links: [],
   units: [
     // The agent starts what is needed.
     { unit: 'nfs-blkmap.service', state: 'masked' },
     { unit: 'nfs-client.target', state: 'masked' },
     { unit: 'nfs-server.service', state: 'masked' },
+    { unit: 'quota.service', state: 'masked' },
     // Of the old versions of NFS, and open to the LAN.
+    { unit: 'quotarpc.service', state: 'masked' },
     { unit: 'rpcbind.service', state: 'masked' },
     { unit: 'rpcbind.socket', state: 'masked' },
   ],

@@ -32,7 +32,7 @@ const UNVERIFIED: Readonly<
       udev wireguard-go`),
     unknown: words(`
       g++ gfortran libmpich-dev libopenmpi-dev libpmix2t64 make mariadb-client mariadb-server-core mpich nfs-kernel-server openmpi-bin
-      slurmdbd systemd-sysv wireguard-tools`),
+      quota rsync slurmdbd systemd-sysv wireguard-tools`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target
@@ -44,7 +44,7 @@ const UNVERIFIED: Readonly<
       amd64-microcode cloud-init etcd-server haproxy initramfs-tools intel-microcode iproute2 libatomic1 linux-firmware linux-image-virtual netbase
       qemu-guest-agent slurm-client slurmctld slurmd systemd-sysv systemd-timesyncd tzdata`),
     unknown: words(`
-      g++ gfortran libmpich-dev libopenmpi-dev make mariadb-client mariadb-server-core mpich munge nfs-kernel-server openmpi-bin slurmdbd
+      g++ gfortran libmpich-dev libopenmpi-dev make mariadb-client mariadb-server-core mpich munge nfs-kernel-server openmpi-bin quota rsync slurmdbd
       wireguard-go wireguard-tools`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi

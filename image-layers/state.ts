@@ -38,7 +38,7 @@ const KEPT_FILES = [
 const NEW_ROOT = '/etc/clusteros/new-root';
 
 /** Where the state partition itself is mounted, for root only. */
-const STATE_MOUNT = '/run/clusteros/state';
+export const STATE_MOUNT = '/run/clusteros/state';
 /** For mount(8): the folders and their places. */
 const STATE_TABLE = '/usr/lib/clusteros/state.fstab';
 const IDENTITY = `${STATE_MOUNT}/identity.tar`;
@@ -100,6 +100,8 @@ fi
 trap '[ $? = 0 ] || tell "The state of this node cannot be used. Start from the installation medium, and run: e2fsck $device"' EXIT
 # Nobody answers questions in a closet: what cannot be repaired safely is repaired as well as it goes.
 fsck.ext4 -p "$device" || [ $? -lt 4 ] || fsck.ext4 -y "$device" || [ $? -lt 4 ]
+# Of the layer home.
+[ ! -x /usr/lib/clusteros/enable-quotas ] || /usr/lib/clusteros/enable-quotas "$device" || true
 mkdir -p -m 0700 "$state"
 mount -t ext4 -o errors=remount-ro "$device" "$state"
 /usr/lib/systemd/systemd-growfs "$state" || true

@@ -162,6 +162,13 @@ export const ROUTES: readonly Route[] = [
     kubeconfig: await does.userKubeconfig(user),
   })),
   post('/v1/k3s/restore', kubeWish, (does, wish) => does.restoreKubernetes(wish)),
+  get(
+    '/v1/home',
+    mutate(undefined, (does) => does.showHome()),
+  ),
+  post('/v1/home/move', aNode.extend({ copy: z.boolean() }), (does, { node, copy }, parts) =>
+    does.moveHome(findMember(parts.snapshot().view?.members ?? [], node), copy),
+  ),
   post('/v1/rotate-key', nobody, (does) => does.rotateKey()),
   post('/v1/reset', nobody, (does) => does.reset()),
   get(

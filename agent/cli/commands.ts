@@ -165,6 +165,14 @@ export const COMMANDS: readonly CommandRow[] = [
   },
   ...K3S_COMMANDS,
   {
+    name: 'home move',
+    summary: 'copy the shared home directories to another node, and make it their server',
+    args: '<node>',
+    options: [['--no-copy', 'switch at once, to the files that the node has: when the server is lost'], YES],
+    examples: ['sudo node-agent home move storage2', 'sudo node-agent home move storage2 --no-copy'],
+    load: async () => (await import('./home.ts')).homeMove,
+  },
+  {
     name: 'key rotate',
     summary: 'replace the cluster key without downtime and revoke all enrolment tokens',
     options: [YES],

@@ -257,6 +257,6 @@ export async function send(
   tell(context, options, await orderAgent<Done>(context, path, body, timeoutMs));
 }
 
-function tell(context: Context, options: Options, done: Done): void {
+export function tell(context: Context, options: Options, done: Done): void {
   printResult(context, options, done, (it) => (it.note === undefined ? it.done : `${it.done}\n${it.note}`));
 }

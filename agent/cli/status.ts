@@ -197,8 +197,9 @@ function workloadWords(workloads: readonly WorkloadView[]): string {
   return workloads.map(({ name, state }) => `${name} ${words[state]}`).join(', ');
 }
 
-/** Only workloads that need attention: not those that run, or that the settings exclude. */
-function workloadLines({ name, state, reason, endedBy, since }: WorkloadView, now: Date): string[] {
+/** Only workloads that need attention: not those that run without a hint, or that the settings exclude. */
+function workloadLines({ name, state, reason, endedBy, since, hint }: WorkloadView, now: Date): string[] {
+  if (state === 'running' && hint !== undefined) return wrapped('hint      ', `${name}: ${hint}`, WIDTH);
   if (state === 'running' || state === 'unwanted') return [];
   return hereLines({ role: name, here: state, reason, endedBy, hereSince: since }, now);
 }

@@ -4,8 +4,14 @@ import { sameSchema } from './labels.ts';
 /** In images with the layer `home` only. */
 export const MOUNT_HOME = '/usr/lib/clusteros/mount-home';
 
-/** Where the home directories are that all nodes share. On the node that serves them it is on its state partition. */
+/** Where the home directories are that all nodes share. */
 export const SHARED_HOMES = '/home/shared';
+
+/** Where their server has them: apart, so that a node can receive a copy while it mounts those of another. */
+export const HOME_STORE = '/home/.server/shared';
+
+/** A file among them, which the operator touches after a backup. */
+export const BACKUP_MARK = '.backed-up';
 
 const NODE = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
@@ -24,6 +30,12 @@ export const homeShape = {
     .describe(
       'node that serves the home directories of all: its name, or a label that only it has, such as disk=hdd',
     ),
+  quota: z
+    .number('expected a number of GiB, such as 20 or 0.5')
+    .min(0, 'expected 0 or more')
+    .max(1_000_000, 'expected at most 1000000')
+    .default(0)
+    .describe('what each account may store on that node, in GiB; 0 is no limit'),
   mount: z
     .strictObject({
       source: word('nas:/export/home')

@@ -87,6 +87,10 @@ export const workloadsSchema = z.strictObject({
       path: ['mount', 'source'],
       error: 'expected either server or mount, not both',
     })
+    .refine(({ quota, mount }) => quota === 0 || mount.source === '', {
+      path: ['quota'],
+      error: 'expected no quota with mount: set it on that server',
+    })
     .prefault({}),
   'node-metrics': z
     .strictObject({

@@ -265,6 +265,8 @@ export interface NodeWorkloadState {
   readonly name: string;
   /** `waiting`: not started, but what runs already goes on. `unwanted`: settings or labels keep it from this node. */
   readonly state: 'running' | 'waiting' | 'failed' | 'unwanted';
+  /** Advice for the operator, while it runs. */
+  readonly hint?: string | undefined;
   /** For all but `running`. */
   readonly reason?: string | undefined;
   /** What would end the reason. */

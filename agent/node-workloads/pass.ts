@@ -46,7 +46,9 @@ export async function passWorkload(
   const { conditions = [], ...state } = stateFrom(name, own, obstacle, nowMs());
   const isAsked = state.state === 'running' && context !== undefined;
   const readiness = (isAsked ? await workload.ready?.(context) : undefined) ?? true;
+  const hint = isAsked ? await workload.hint?.(context) : undefined;
   return {
+    ...(hint === undefined ? {} : { hint }),
     ...(readiness === true ? state : { state: 'waiting', ...readiness }),
     conditions: [...conditions, ...(tended ?? [])],
   };

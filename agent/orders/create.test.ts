@@ -60,6 +60,7 @@ function station(
       changeJobsOf: async () => 0,
     },
     k3s: {} as never,
+    home: {} as never,
     retireNode: async () => {},
     recover: async () => ({ done: 'recovered' }),
     survey: async () => ({ lines: [] }),

@@ -12,6 +12,7 @@ import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import type { RegisteredNode, Registry } from '../registry/registry.ts';
 import { allowOlder } from '../replica/allow-older.ts';
+import type { HomeOrders } from '../workloads/home/orders.ts';
 import { createImageOrders } from '../workloads/k3s/images/orders.ts';
 import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmOrders } from '../workloads/slurm/orders/orders.ts';
@@ -49,6 +50,7 @@ interface OperationDeps {
   readonly snapshots: Pick<Operations, 'takeSnapshot' | 'listSnapshots'>;
   readonly slurm: SlurmOrders;
   readonly accounts: Omit<AccountDeps, 'etcd'>;
+  readonly home: HomeOrders;
   readonly k3s: K3sOrders;
   /** What runs there ends. */
   readonly retireNode: (name: string) => Promise<void>;
@@ -72,6 +74,8 @@ export function createOperations(deps: OperationDeps): Operations {
   return {
     ...deps.slurm,
     ...deps.k3s,
+    showHome: deps.home.showHome,
+    moveHome: withQuorum(deps.home.moveHome),
     restoreKubernetes: withQuorum(deps.k3s.restoreKubernetes),
     join: async (address) => {
       deps.joinsChanged(await addJoin(deps.paths.state, address));

@@ -3,6 +3,7 @@ import type { AccountWish } from '../accounts/wishes.ts';
 import type { CreatedToken, EvictWish, TokenView, TokenWish } from '../admission/wishes.ts';
 import type { LabelChanges } from '../config/labels.ts';
 import type { Done } from '../engine/done.ts';
+import type { HomeOrders } from '../workloads/home/orders.ts';
 import type { ImageOrders } from '../workloads/k3s/images/orders.ts';
 import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmOrders } from '../workloads/slurm/orders/orders.ts';
@@ -11,7 +12,7 @@ import type { SlurmOrders } from '../workloads/slurm/orders/orders.ts';
 export const QUORUM_MS = 15_000;
 
 /** Commands of an operator for the node or its cluster; each returns a sentence, or throws an AgentError. */
-export interface Operations extends SlurmOrders, ImageOrders, K3sOrders {
+export interface Operations extends SlurmOrders, ImageOrders, K3sOrders, HomeOrders {
   /** Ask a machine, `host`, `host:port` or `[IPv6]:port`, besides those of the settings; kept over restarts. */
   join(address: string): Promise<Done>;
   /** Ask it no more. */

@@ -13,6 +13,8 @@ import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
+import { createKeep } from '../registry/keep.ts';
+import { createHomeOrders } from '../workloads/home/orders.ts';
 import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmDesk } from '../workloads/slurm/orders/orders.ts';
 import { afterRecovery } from './after-recovery.ts';
@@ -75,6 +77,11 @@ export function createOrders(deps: OrderDeps): Operations {
       changeJobsOf: deps.slurm.changeJobsOf,
     },
     k3s: deps.k3s,
+    home: createHomeOrders({
+      registry: () => store.get('registry'),
+      homeServer: () => store.get('facts')?.settings.settings?.workloads.home.server ?? '',
+      keep: createKeep(deps.etcd),
+    }),
     retireNode: deps.slurm.retireNode,
     recover: (wish) => recover(deps, wish),
     survey: async () => ({ lines: describeSurvey(await deps.consensus.survey()) }),

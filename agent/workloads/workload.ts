@@ -117,6 +117,8 @@ export interface NodeWorkload extends Common {
   prepare?(context: NodeContext, signal: AbortSignal): Promise<void>;
   /** In each pass while its units run, at least every 10 s. @returns what is not as it should be */
   tend?(context: NodeContext, signal: AbortSignal): Promise<readonly FoundCondition[]>;
+  /** Advice that status shows while it runs. Unlike a condition, it leaves the node ready. */
+  hint?(context: NodeContext): Promise<string | undefined>;
   /** Where its metrics are, on each node that may run it; Prometheus sees them as this job. */
   scrape?(settings: Settings): { readonly job: string; readonly port: number };
   /** With its units up: whether it serves already. Until then it is `waiting`, and no role that requires it comes here. */

@@ -10,8 +10,7 @@ const NODES: readonly KnownNode[] = [
   { id: 'b', name: 'n2', address: '10.42.0.2', labels: { disk: 'hdd' } },
   { id: 'c', name: 'n3', address: undefined, labels: { disk: 'ssd' } },
 ];
-const plan = (server: string, me = 'a', nodes = NODES) =>
-  planHome({ server, mount: NONE }, me, nodes, '/home/shared');
+const plan = (server: string, me = 'a', nodes = NODES) => planHome({ server, mount: NONE }, me, nodes, {});
 
 test('one node serves the home directories, and the others mount them from its address', () => {
   assert.deepEqual(plan('n2', 'b'), { act: 'serve' });
@@ -19,7 +18,7 @@ test('one node serves the home directories, and the others mount them from its a
   for (const server of ['n2', 'disk=hdd']) {
     const found = plan(server);
     assert.equal(found.act, 'mount');
-    assert.equal(found.mount.source, '10.42.0.2:/home/shared');
+    assert.equal(found.mount.source, '10.42.0.2:/');
     assert.match(found.mount.options, /\bhard\b.*\bnosuid\b/);
   }
 });
@@ -34,7 +33,7 @@ test('a node waits while the server is unknown, or one of several', () => {
 
 test('what the lab already has is mounted as it is described', () => {
   const mount = { source: 'nas:/export/home', type: 'nfs4', options: 'sec=sys' };
-  assert.deepEqual(planHome({ server: '', mount }, 'a', NODES, '/x'), { act: 'mount', mount });
+  assert.deepEqual(planHome({ server: '', mount }, 'a', NODES, {}), { act: 'mount', mount });
   assert.equal(serverOf(mount), 'nas');
   assert.equal(serverOf({ ...mount, source: '[fd00::1]:/home' }), 'fd00::1');
   assert.equal(serverOf({ ...mount, source: '//nas/home', type: 'cifs' }), undefined);
@@ -44,6 +43,9 @@ test('mistakes in the settings of home directories are found', () => {
   const wrong = [
     ['server: "disk != ssd"', /name of a node, or a label/],
     ['mount: { source: "nas:/a b" }', /without blanks/],
+    ['quota: 20G', /a number of GiB/],
+    ['quota: -1', /0 or more/],
+    ['{ quota: 1, mount: { source: "nas:/home" } }', /set it on that server/],
     ['mount: { type: "nfs 4" }', /a type of file system/],
     ['{ server: n1, mount: { source: "nas:/home" } }', /either server or mount/],
   ] as const;

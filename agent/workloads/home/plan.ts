@@ -1,6 +1,9 @@
 import { type Labels, unmet } from '../../config/labels.ts';
 import type { WorkloadSettings } from '../../config/workloads.ts';
+import { nodeLabels } from '../../registry/node-labels.ts';
+import type { Registry } from '../../registry/registry.ts';
 import type { Obstacle } from '../workload.ts';
+import type { HomeRecord } from './move.ts';
 
 type HomeSettings = WorkloadSettings['home'];
 
@@ -23,35 +26,27 @@ export interface KnownNode {
  * A server that does not answer must stop no job: `hard` repeats every request until it does. `softreval` lets programs
  * find what they have opened before, meanwhile.
  */
-const OF_NODES = 'vers=4.2,proto=tcp,hard,timeo=100,retrans=2,softreval,nosuid,nodev,noatime';
+export const OF_NODES = 'vers=4.2,proto=tcp,hard,timeo=100,retrans=2,softreval,nosuid,nodev,noatime';
 
 const SETTING = 'the setting workloads.home.server';
+const GONE: Obstacle = {
+  reason: 'the server of the home directories is no longer in the cluster',
+  endedBy: 'its return, or: node-agent home move NODE --no-copy',
+};
 
-/** @param folder that the server exports. Pure */
+/** Pure. */
 export function planHome(
   { server, mount }: Pick<HomeSettings, 'server' | 'mount'>,
   me: string,
   nodes: readonly KnownNode[],
-  folder: string,
+  record: HomeRecord,
 ): HomePlan {
   if (mount.source !== '') return { act: 'mount', mount };
   if (server === '') {
     return { act: 'none', reason: 'each node has its own home directories', endedBy: SETTING };
   }
-  const meant = nodes.filter(({ name, labels }) =>
-    server.includes('=') ? unmet(server, labels) === undefined : name === server,
-  );
-  const [one] = meant;
-  if (one === undefined) return { act: 'wait', reason: `no node is ${server}`, endedBy: SETTING };
-  // Whoever of them began to serve would hide what the other has.
-  if (meant.length > 1) {
-    const names = meant.map(({ id, name = id }) => name).join(', ');
-    return {
-      act: 'wait',
-      reason: `several nodes are ${server}: ${names}`,
-      endedBy: `the name of one of them as ${SETTING}`,
-    };
-  }
+  const one = findServer(server, record, nodes);
+  if ('reason' in one) return { act: 'wait', ...one };
   if (one.id === me) return { act: 'serve' };
   if (one.address === undefined) {
     return {
@@ -62,9 +57,45 @@ export function planHome(
   }
   return {
     act: 'mount',
-    mount: { source: `${one.address}:${folder}`, type: 'nfs4', options: OF_NODES },
+    mount: { source: `${one.address}:/`, type: 'nfs4', options: OF_NODES },
     server: one.name ?? one.id,
   };
+}
+
+/** The node that a move has left them on, or else that of the setting. Pure. */
+export function findServer(
+  server: string,
+  record: HomeRecord,
+  nodes: readonly KnownNode[],
+): KnownNode | Obstacle {
+  const pinned = record.move?.from ?? record.server;
+  if (pinned !== undefined) return nodes.find(({ id }) => id === pinned) ?? GONE;
+  const meant = nodes.filter(({ name, labels }) =>
+    server.includes('=') ? unmet(server, labels) === undefined : name === server,
+  );
+  const [one] = meant;
+  if (one === undefined) return { reason: `no node is ${server}`, endedBy: SETTING };
+  // Whoever of them began to serve would hide what the other has.
+  if (meant.length > 1) {
+    const names = meant.map(({ id, name = id }) => name).join(', ');
+    return {
+      reason: `several nodes are ${server}: ${names}`,
+      endedBy: `the name of one of them as ${SETTING}`,
+    };
+  }
+  return one;
+}
+
+/** Pure. */
+export function nodesIn(registry: Registry | undefined): KnownNode[] {
+  const names = new Map(Object.entries(registry?.names ?? {}).map(([name, id]) => [id, name]));
+  const addresses = new Map(Object.entries(registry?.addresses ?? {}).map(([ip, id]) => [id, ip]));
+  return [...nodeLabels(registry)].map(([id, labels]) => ({
+    id,
+    labels,
+    name: names.get(id),
+    address: addresses.get(id),
+  }));
 }
 
 /** Who must answer on the port of NFS; undefined for other file systems. Pure. */

@@ -1,13 +1,26 @@
-import { MOUNT_HOME, SHARED_HOMES } from '../../config/home.ts';
+import * as path from 'node:path';
+import { MOUNT_HOME } from '../../config/home.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
-import { tcp } from '../../host.ts';
-import { nodeLabels } from '../../registry/node-labels.ts';
-import type { NodeContext, NodeWorkload } from '../workload.ts';
-import { type HomePlan, type KnownNode, planHome, serverOf } from './plan.ts';
+import { clock, files, tcp } from '../../host.ts';
+import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
+import { backupHint, diskConditions } from './disk.ts';
+import { afterStep, recordIn, STEP_WORDS, stepOf } from './move.ts';
+import { type HomePlan, nodesIn, planHome, serverOf } from './plan.ts';
+import { homeUnits, type Situation } from './units.ts';
 
-const SERVE = '/usr/lib/clusteros/serve-home';
 const PORT = 2049;
 const ANSWER_MS = 2_000;
+const NOTE_BYTES = 1_024;
+
+const NOT_MOUNTED: Obstacle = {
+  reason: 'the home directories are not mounted yet',
+  endedBy: 'retried automatically; see journalctl -u home-shared.mount',
+};
+const NEWER: HomePlan = {
+  act: 'wait',
+  reason: 'a newer agent has moved the home directories',
+  endedBy: 'install the image of the other nodes on this one',
+};
 
 /**
  * The home directories that all nodes share: one node serves them from its state partition, or the lab has them already.
@@ -32,42 +45,54 @@ export const home: NodeWorkload = {
           },
         ],
   units(context) {
-    const plan = planOf(context);
+    const { plan, ...situation } = look(context);
     if (plan.act === 'none') return { ...why(plan), isElsewhere: true };
-    if (plan.act === 'wait') return why(plan);
-    if (plan.act === 'serve') {
-      const words = [context.address, context.settings.mesh.range];
-      return [{ name: 'node-home-server', argv: [SERVE, ...words], configDigest: words.join() }];
-    }
-    const { source, type, options } = plan.mount;
-    return [
-      {
-        name: 'node-home',
-        argv: [MOUNT_HOME],
-        environment: { HOME_SOURCE: source, HOME_TYPE: type, HOME_OPTIONS: options },
-        configDigest: [type, source, options].join(),
-      },
-    ];
+    return plan.act === 'wait' ? why(plan) : homeUnits(plan, situation);
   },
   async tend(context) {
-    const plan = planOf(context);
+    const { plan, record, revision } = look(context);
+    if (stepOf(record, context.me) !== undefined) {
+      const next = afterStep(record, revision, (await note(context, 'step')) ?? '');
+      if (next !== undefined) await context.keep('home', next, revision);
+    }
+    if (plan.act === 'serve') {
+      const lacksQuota =
+        context.settings.workloads.home.quota > 0 && (await note(context, 'no-quota')) !== undefined;
+      return diskConditions((await note(context, 'disk.json')) ?? '', lacksQuota);
+    }
     const server = plan.act === 'mount' ? serverOf(plan.mount) : undefined;
     if (plan.act !== 'mount' || server === undefined) return [];
     const reason = await tcp.refusal(server, PORT, ANSWER_MS);
     return reason === undefined ? [] : [silent(plan.server ?? server, reason)];
   },
+  // Only a mount that exists makes jobs wait for a silent server. Before that they would fail.
+  ready: async (context) => (await note(context, 'ready')) !== undefined || NOT_MOUNTED,
+  async hint(context) {
+    const { plan, record, nodes } = look(context);
+    const { move } = record;
+    if (move !== undefined) {
+      return `moving to ${nodes.find(({ id }) => id === move.to)?.name ?? move.to}: ${STEP_WORDS[move.step]}`;
+    }
+    if (plan.act !== 'serve') return undefined;
+    const failure = record.failure && `the last move failed: ${record.failure}`;
+    return backupHint((await note(context, 'disk.json')) ?? '', clock.wallClock()) ?? failure;
+  },
   // The end of a mount waits for no server, but the end of a server for its last requests.
   stopMs: 20_000,
 };
 
-function planOf({ settings, me, view }: NodeContext): HomePlan {
+function look({ settings, me, address, view }: NodeContext): Situation & { readonly plan: HomePlan } {
   const registry = view.get('registry');
-  const names = new Map(Object.entries(registry?.names ?? {}).map(([name, id]) => [id, name]));
-  const addresses = new Map(Object.entries(registry?.addresses ?? {}).map(([ip, id]) => [id, ip]));
-  const nodes = [...nodeLabels(registry)].map(
-    ([id, labels]): KnownNode => ({ id, labels, name: names.get(id), address: addresses.get(id) }),
-  );
-  return planHome(settings.workloads.home, me, nodes, SHARED_HOMES);
+  const { home } = settings.workloads;
+  const { record, revision } = recordIn(home.server === '' ? undefined : registry);
+  const nodes = nodesIn(registry);
+  const plan = record === undefined ? NEWER : planHome(home, me, nodes, record);
+  return { plan, me, address, settings, record: record ?? {}, revision, nodes };
+}
+
+/** What a script of the layer has written for the agent. */
+async function note({ paths }: NodeContext, name: string): Promise<string | undefined> {
+  return (await files.readLimited(path.join(paths.run, 'home', name), NOTE_BYTES))?.bytes.toString('utf8');
 }
 
 function why({ reason, endedBy }: Extract<HomePlan, { reason: string }>) {

@@ -1,0 +1,53 @@
+import * as z from 'zod';
+import { BACKUP_MARK, SHARED_HOMES } from '../../config/home.ts';
+import type { FoundCondition } from '../../engine/controller.ts';
+import { parseValue } from '../../records/records.ts';
+
+/** What `check-homes` reports each minute. */
+const reportSchema = z.object({
+  freeBytes: z.number(),
+  backupSeconds: z.number(),
+  snapshotFailed: z.boolean(),
+});
+
+const DAY_SECONDS = 86_400;
+const BACKUP_DAYS = 7;
+const LEAST_BYTES = 16 * 2 ** 20;
+
+const FULL: FoundCondition = {
+  code: 'home.full',
+  state: 'waiting',
+  summary: 'the home directories are full: nobody can save files',
+  endedBy: `remove files (du -sh ${SHARED_HOMES}/*), or use a larger disk: node-agent home move NODE`,
+};
+const NO_QUOTA: FoundCondition = {
+  code: 'home.no-quota',
+  state: 'misconfigured',
+  summary: 'the file system of the home directories has no quotas: accounts have no limit',
+  endedBy: 'ext4 with the feature quota, or no setting workloads.home.quota',
+};
+const NO_SNAPSHOT: FoundCondition = {
+  code: 'home.no-snapshot',
+  state: 'failed',
+  summary: 'the snapshot of the home directories failed',
+  endedBy:
+    'retried each minute; it needs the package btrfs-progs; see journalctl -u clusteros-node-home-store',
+};
+
+/** Pure. */
+export function diskConditions(report: string, lacksQuota: boolean): FoundCondition[] {
+  const { freeBytes = LEAST_BYTES, snapshotFailed = false } = parseValue(reportSchema, report) ?? {};
+  return [
+    ...(freeBytes < LEAST_BYTES ? [FULL] : []),
+    ...(lacksQuota ? [NO_QUOTA] : []),
+    ...(snapshotFailed ? [NO_SNAPSHOT] : []),
+  ];
+}
+
+/** Pure. */
+export function backupHint(report: string, now: Date): string | undefined {
+  const { backupSeconds = Number.POSITIVE_INFINITY } = parseValue(reportSchema, report) ?? {};
+  const days = Math.floor((now.getTime() / 1000 - backupSeconds) / DAY_SECONDS);
+  if (days < BACKUP_DAYS) return undefined;
+  return `no backup for ${days} days; copy ${SHARED_HOMES} from this node, then: touch ${SHARED_HOMES}/${BACKUP_MARK}`;
+}

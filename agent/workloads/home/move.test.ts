@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DEFAULT_SETTINGS } from '../../config/settings.ts';
+import type { Registry } from '../../registry/registry.ts';
+import { afterStep, type HomeRecord, stepOf } from './move.ts';
+import { createHomeOrders } from './orders.ts';
+import { nodesIn, planHome } from './plan.ts';
+import { homeUnits } from './units.ts';
+
+const [A, B, C] = ['a'.repeat(43), 'b'.repeat(43), 'c'.repeat(43)];
+const REGISTRY = {
+  nodes: [{ id: A }, { id: B }, { id: C }],
+  names: { n1: A, n2: B, n3: C },
+  addresses: { '10.42.0.1': A, '10.42.0.2': B, '10.42.0.3': C },
+} as unknown as Registry;
+const MOVING: HomeRecord = { move: { from: A, to: B, step: 'finish' } };
+
+async function order(record: unknown, id: string, { copy = true, status = 'alive', setting = 'n1' } = {}) {
+  let value = JSON.stringify(record);
+  await createHomeOrders({
+    registry: () => ({ ...REGISTRY, kept: { home: { value, revision: '7' } } }),
+    homeServer: () => setting,
+    async keep(_, next, revision) {
+      value = JSON.stringify(next);
+      return revision === '7';
+    },
+  }).moveHome({ id, name: 'target', status }, copy);
+  return JSON.parse(value) as HomeRecord;
+}
+
+function exportOf(record: HomeRecord, me: string): string {
+  const nodes = nodesIn(REGISTRY);
+  const plan = planHome({ ...DEFAULT_SETTINGS.workloads.home, server: 'n1' }, me, nodes, record);
+  assert.ok(plan.act === 'serve' || plan.act === 'mount');
+  const units = homeUnits(plan, {
+    me,
+    address: '',
+    settings: DEFAULT_SETTINGS,
+    record,
+    revision: '7',
+    nodes,
+  });
+  return units.find(({ name }) => name === 'node-home-store')?.environment?.HOME_ACCESS ?? '-';
+}
+
+test('during a move one node acts at a time, and never do two accept writes', async () => {
+  const seen: string[] = [];
+  for (let it: HomeRecord | undefined = await order({}, B); it; it = afterStep(it, '7', '7 done\n')) {
+    const record = it;
+    seen.push([A, B, C].map((me) => `${exportOf(record, me)} ${stepOf(record, me) ?? ''}`.trim()).join(', '));
+  }
+  assert.deepEqual(seen, [
+    'rw offer, -, -',
+    'rw, - copy, -',
+    'rw freeze, -, -',
+    'ro, - finish, -',
+    'ro, rw, -',
+  ]);
+});
+
+test('the result of another step, or half of one, does not advance a move', () => {
+  for (const result of ['', '6 done\n', '7 done']) assert.equal(afterStep(MOVING, '7', result), undefined);
+});
+
+test('a move that fails or is cancelled leaves the old server', async () => {
+  assert.deepEqual(afterStep(MOVING, '7', '7 failed no\nroom\n'), { failure: 'no\nroom' });
+  assert.deepEqual(await order(MOVING, A), {});
+});
+
+test('a repeated order continues the move, and one without a copy switches at once', async () => {
+  assert.deepEqual(await order(MOVING, B), MOVING);
+  assert.deepEqual(await order(MOVING, C, { copy: false }), { server: C, former: A });
+});
+
+test('a move that cannot work is refused', async () => {
+  await assert.rejects(order({}, B, { setting: '' }), /no node serves/);
+  await assert.rejects(order({}, B, { status: 'failed' }), /target is failed/);
+  await assert.rejects(order({ server: 'd'.repeat(43) }, B), /not in the cluster/);
+  await assert.rejects(order(MOVING, C), /another move/);
+  await assert.rejects(order({ move: 1 }, C), /newer agent/);
+});

@@ -1,0 +1,59 @@
+/** A move of the home directories to another node. Its record is in etcd, so it goes on after a restart of either node. */
+import * as z from 'zod';
+import { nodeId, parseValue } from '../../records/records.ts';
+import type { Registry } from '../../registry/registry.ts';
+
+/**
+ * The server lets the target read (`offer`), which copies while people work (`copy`). The server takes no more writes
+ * (`freeze`), and the target copies the rest (`finish`). At no time do both accept writes.
+ */
+const STEPS = ['offer', 'copy', 'freeze', 'finish'] as const;
+type Step = (typeof STEPS)[number];
+
+const recordSchema = z.object({
+  /** Since a move, in the place of the setting. */
+  server: nodeId.optional(),
+  /** It serves its old copy read-only: shells that are still in it would hang otherwise. */
+  former: nodeId.optional(),
+  move: z.object({ from: nodeId, to: nodeId, step: z.enum(STEPS) }).optional(),
+  /** Of the last move. */
+  failure: z.string().optional(),
+});
+
+export type HomeRecord = z.infer<typeof recordSchema>;
+
+/** @returns no record when it cannot be read. Pure */
+export function recordIn(registry: Pick<Registry, 'kept'> | undefined) {
+  const { value = '{}', revision = '0' } = registry?.kept?.home ?? {};
+  return { record: parseValue(recordSchema, value), revision };
+}
+
+/** The step that this node has to take now. Pure. */
+export function stepOf({ move }: HomeRecord, me: string): Step | undefined {
+  const actor = move?.step === 'offer' || move?.step === 'freeze' ? move.from : move?.to;
+  return actor === me ? move?.step : undefined;
+}
+
+/**
+ * The record after a step; undefined while that has not ended. Pure.
+ *
+ * @param result of the script: `REVISION done`, or `REVISION failed WHY`
+ */
+export function afterStep(
+  { move, ...rest }: HomeRecord,
+  revision: string,
+  result: string,
+): HomeRecord | undefined {
+  const [, of, outcome, why = ''] = /^(\d+) (done|failed)(.*)\n$/s.exec(result) ?? [];
+  if (move === undefined || of !== revision) return undefined;
+  if (outcome === 'failed') return { ...rest, failure: why.trim() };
+  const step = STEPS[STEPS.indexOf(move.step) + 1];
+  return step === undefined ? { server: move.to, former: move.from } : { ...rest, move: { ...move, step } };
+}
+
+export const STEP_WORDS: Readonly<Record<Step, string>> = {
+  offer: 'waiting for the present server',
+  copy: 'copying while people work',
+  freeze: 'waiting until no file is open for writing',
+  finish: 'copying the last changes; the home directories are read-only',
+};
