@@ -48,7 +48,7 @@ async function compare({ server, client }: Pair): Promise<string[][]> {
   const { accel } = await chooseAccelerator();
   const inMesh = (await server.agentStatus()).mesh?.address ?? '';
   // NFS knows a server again at another address, and would use the connection that it has.
-  await client.must(['systemctl', 'stop', 'home-shared.mount']);
+  await client.must(['systemctl', 'stop', 'home-shared.automount', 'home-shared.mount']);
   await server.must(['exportfs', '-o', 'rw,sync,no_subtree_check,fsid=0', `${client.address}:${HOME_STORE}`]);
   await server.must(['rpc.nfsd', '0']);
   await server.must(['rpc.nfsd', '--no-nfs-version', '3', '16']);
