@@ -55,7 +55,7 @@ export async function createEvents({ paths, clock, limit = LIMIT }: EventsInputs
       } catch (error) {
         const { code, message } = error as NodeJS.ErrnoException;
         problem = code === 'ENOSPC' ? 'no space left on the disk' : message;
-        // Tried again with the next event.
+        // Retried with the next event.
         unwritten = [...batch, ...unwritten].slice(-RING);
         return;
       }

@@ -37,7 +37,7 @@ interface HoldDeps extends RoleKeyDeps, Limits {
   readonly ended: (reason: string, how: Cause['end']) => void;
 }
 
-export type HandedOver = Tenure & Pick<RoleKey, 'since'>;
+type HandedOver = Tenure & Pick<RoleKey, 'since'>;
 
 export interface RoleHold {
   readonly state: HoldState['state'];
