@@ -5,7 +5,7 @@ import { SANDBOX } from './sandbox.ts';
 export const gateway: Layer = {
   name: 'gateway',
   summary: 'HAProxy, for the services that the settings expose to the LAN',
-  packages: { all: ['haproxy'] },
+  packages: { all: ['haproxy', 'iputils-arping'] },
   files: [
     {
       path: '/etc/systemd/system/clusteros-node-gateway.service',
@@ -34,6 +34,32 @@ BindReadOnlyPaths=/run/clusteros/gateway
 PrivateDevices=yes
 ProcSubset=pid
 RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET AF_INET6
+`,
+    },
+    {
+      path: '/etc/systemd/system/clusteros-role-lan-address.service',
+      mode: 0o644,
+      text: `[Unit]
+Description=Cluster-OS announcements of the cluster's address on the LAN
+Documentation=man:arping(8)
+StartLimitIntervalSec=0
+
+[Service]
+DynamicUser=yes
+EnvironmentFile=/run/clusteros/units/role-lan-address.env
+ExecStart=/usr/bin/arping $ARGUMENTS
+# It starts only while this node has the address.
+Restart=on-failure
+RestartSec=500ms
+TimeoutStopSec=2
+
+${SANDBOX}
+SystemCallFilter=capset
+AmbientCapabilities=CAP_NET_RAW
+CapabilityBoundingSet=CAP_NET_RAW
+PrivateDevices=yes
+ProcSubset=pid
+RestrictAddressFamilies=AF_PACKET AF_NETLINK AF_INET
 `,
     },
     {

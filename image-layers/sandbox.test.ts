@@ -18,7 +18,7 @@ const valuesOf = (text: string, setting: string): string[] =>
 const SECRET = ['/run/clusteros/seed', '/run/clusteros/agent.sock', '/var/lib/clusteros/cluster.key'];
 
 test("no engine can access the seed, the cluster key or the agent's socket", () => {
-  assert.equal(UNITS.length, 11);
+  assert.equal(UNITS.length, 12);
   for (const { path, text } of UNITS) {
     const hidden = valuesOf(text, 'TemporaryFileSystem').map((value) => value.replace(/:ro$/, ''));
     const shown = ['BindPaths', 'BindReadOnlyPaths'].flatMap((setting) => valuesOf(text, setting));

@@ -10,6 +10,10 @@ export const exposeSchema = z.strictObject({
   page: port.optional().describe('port on the LAN for the status page, by HTTPS; closed when absent'),
   jupyter: port.optional().describe('port on the LAN for notebooks, by HTTPS; closed when absent'),
   'k3s-api': port.optional().describe("port on the LAN for Kubernetes' API; closed when absent"),
+  address: z
+    .ipv4('expected an IPv4 address, such as 192.168.1.50')
+    .optional()
+    .describe('free address of the LAN, which is always on a living node'),
   certificate: z
     .string()
     .regex(/^(\/[\w.-]+)+$/, 'expected an absolute path of letters, digits and . _ -')
@@ -47,4 +51,19 @@ export function exposeConflicts(settings: { readonly expose: Expose }): Mistake[
 /** All names on the LAN are in it; RFC 6762 reserves `.local` for what a LAN says itself. Pure. */
 export function lanDomain({ cluster }: { readonly cluster: { readonly name: string } }): string {
   return `${cluster.name}.local`;
+}
+
+/** What clients on the LAN look for, and the address that all nodes answer with if they share one. */
+export interface LanHost {
+  readonly name: string;
+  readonly address?: string | undefined;
+}
+
+/** Absent when nothing is exposed. Pure. */
+export function lanHost(settings: {
+  readonly cluster: { readonly name: string };
+  readonly expose: Expose;
+}): LanHost | undefined {
+  const { expose } = settings;
+  return exposedPorts(expose).length === 0 ? undefined : { name: lanDomain(settings), address: expose.address };
 }

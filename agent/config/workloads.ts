@@ -81,6 +81,7 @@ export const workloadsSchema = z.strictObject({
   'k3s-agent': z.strictObject({ ...place }).prefault({}),
   'k3s-api': z.strictObject(role).prefault({}),
   gateway: z.strictObject({ ...place }).prefault({}),
+  'lan-address': z.strictObject(role).prefault({}),
   home: z
     .strictObject({ ...place, ...homeShape })
     .refine(({ server, mount }) => server === '' || mount.source === '', {

@@ -1,4 +1,4 @@
-import { exposedPorts, lanDomain } from '../config/expose.ts';
+import { type LanHost, lanHost } from '../config/expose.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import type { Contact } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
@@ -41,7 +41,7 @@ export function beaconController(deps: BeaconDeps): Controller {
   let payload: Buffer | undefined;
   let genesis: string | undefined;
   let neighbours = 0;
-  let hostName: string | undefined;
+  let host: LanHost | undefined;
   let rhythm: Rhythm | undefined;
   let nudge = () => {};
   let speakers: Speakers | undefined;
@@ -84,12 +84,12 @@ export function beaconController(deps: BeaconDeps): Controller {
       const { settings } = self;
       const { id } = self.identity;
       genesis = view.get('consensus')?.genesis?.uuid;
-      hostName = exposedPorts(settings.expose).length === 0 ? undefined : lanDomain(settings);
+      host = lanHost(settings);
       payload = announcementOf({ id, instance, settings, genesis, key, refusedKey });
       speakers ??= createSpeakers({
         ...{ onBeacon, instance, now },
         answer: () => payload,
-        hostName: () => hostName,
+        host: () => host,
         neighbours: () => neighbours,
       });
       const links = view.get('links') ?? [];

@@ -25,9 +25,9 @@ export function linksController(deps: { readonly interfaces?: () => readonly Int
     outputs: ['links'],
     whileHalted: true,
     reconcile: async (view): Promise<Outcome> => {
-      const mesh = view.get('facts')?.settings.settings?.mesh.interface ?? 'wg0';
+      const settings = view.get('facts')?.settings.settings;
       const found = interfaces();
-      const links = lanLinks(found, mesh);
+      const links = lanLinks(found, settings?.mesh.interface ?? 'wg0', settings?.expose.address);
       return {
         outputs: { links },
         conditions: links.length > 0 ? [] : [noLink(found)],
@@ -37,8 +37,12 @@ export function linksController(deps: { readonly interfaces?: () => readonly Int
   };
 }
 
-/** The interfaces that lead to a LAN, with the addresses that others can use. Pure. */
-export function lanLinks(interfaces: readonly Interface[], meshInterface: string): Link[] {
+/**
+ * The interfaces that lead to a LAN, with the addresses that others can use. Pure.
+ *
+ * @param shared the address of the role `lan-address`: it moves, so nobody may know this node by it
+ */
+export function lanLinks(interfaces: readonly Interface[], meshInterface: string, shared?: string): Link[] {
   return interfaces
     .filter(({ name, internal }) => !internal && name !== meshInterface && !NOT_A_LAN.test(name))
     .map(({ name, index, mac, multicast, addresses }) => ({
@@ -47,7 +51,7 @@ export function lanLinks(interfaces: readonly Interface[], meshInterface: string
       mac,
       multicast,
       addresses: addresses
-        .filter(({ address }) => isUsable(address))
+        .filter(({ address, prefix }) => isUsable(address) && !(address === shared && prefix === 32))
         .map(
           ({ family, address, prefix }): LinkAddress => ({
             family,

@@ -1,4 +1,5 @@
 import { inNetwork } from '../../settings/ipv4.ts';
+import type { LanHost } from '../config/expose.ts';
 import type { Link } from '../engine/resources.ts';
 import type { MulticastSpeaker } from '../host/multicast-dns.ts';
 import { clock, multicastDns } from '../host.ts';
@@ -28,7 +29,7 @@ interface SpeakerDeps {
   /** Someone asks: the answer goes out by mDNS on that link. */
   readonly answer: () => Buffer | undefined;
   /** Under which clients on the LAN look for any of the nodes. */
-  readonly hostName: () => string | undefined;
+  readonly host: () => LanHost | undefined;
   /** How many others would answer too. */
   readonly neighbours: () => number;
   readonly instance: string;
@@ -91,7 +92,7 @@ export function createSpeakers(deps: SpeakerDeps): Speakers {
           if (bytes !== undefined && hear(bytes, from, link)) voice.heard += 1;
         },
         onQuery: () => void answer(voice),
-        ...(voice.address.includes(':') ? {} : { hostName: deps.hostName }),
+        ...(voice.address.includes(':') ? {} : { host: () => hostAt(voice, deps.host()) }),
         onError: (errno) => {
           voice.speaker = undefined;
           voice.multicastError = errno;
@@ -146,6 +147,13 @@ export function createSpeakers(deps: SpeakerDeps): Speakers {
       broadcaster.close();
     },
   };
+}
+
+/** The shared address counts only on its own network. */
+function hostAt({ address: own, prefix }: Place, host: LanHost | undefined) {
+  if (host === undefined) return undefined;
+  const { name, address = own } = host;
+  return { name, address: inNetwork(address, own, prefix) ? address : own };
 }
 
 function voiceAt(place: Place): Voice {

@@ -6,7 +6,8 @@ import { openMulticast } from './multicast-dns.ts';
 test('a machine answers by mDNS for the name that it shares, and for no other', async (t) => {
   const nothing = () => {};
   const speaker = await openMulticast({
-    ...{ service: '_test._udp.local', address: '127.0.0.1', link: 'lo', hostName: () => 'lab.local' },
+    ...{ service: '_test._udp.local', address: '127.0.0.1', link: 'lo' },
+    host: () => ({ name: 'lab.local', address: '127.0.0.1' }),
     ...{ onQuery: nothing, onText: nothing, onError: assert.fail },
   });
   t.after(() => speaker.close());

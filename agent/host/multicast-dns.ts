@@ -29,8 +29,8 @@ interface MulticastOptions {
   /** Name of the interface that has the address. */
   readonly link: string;
   readonly onQuery: () => void;
-  /** A name under which this machine answers with its IPv4 address, besides others; undefined for none. */
-  readonly hostName?: () => string | undefined;
+  /** A name for which this machine answers with an IPv4 address, besides others; undefined for none. */
+  readonly host?: () => { readonly name: string; readonly address: string } | undefined;
   readonly onText: (text: readonly string[], from: string) => void;
   /** The socket is broken and closed. */
   readonly onError: (errno: string) => void;
@@ -114,8 +114,8 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
       if (state !== 'open') return;
       const asked = (questions ?? []).slice(0, RECORDS);
       if (asked.some(({ name }) => isService(name, service))) options.onQuery();
-      const host = options.hostName?.();
-      if (host !== undefined && asked.some((question) => asksFor(question, host))) answerHost(host);
+      const host = options.host?.();
+      if (host !== undefined && asked.some((question) => asksFor(question, host.name))) answerHost(host.name, host.address);
     });
     speaker.on('response', ({ answers, additionals }, from) => {
       if (state !== 'open') return;
@@ -126,11 +126,11 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
     });
     let answeredMs = Number.NEGATIVE_INFINITY;
     // Without the bit by which a record replaces those of others: several machines have the name.
-    const answerHost = (name: string) => {
+    const answerHost = (name: string, address: string) => {
       if (monotonicMs() - answeredMs < HOST_PAUSE_MS) return;
       answeredMs = monotonicMs();
       void send((done) =>
-        speaker.respond([{ name, type: 'A', ttl: HOST_TTL_SECONDS, data: options.address }], done),
+        speaker.respond([{ name, type: 'A', ttl: HOST_TTL_SECONDS, data: address }], done),
       );
     };
     const send = (act: (done: (error: Error | null) => void) => void): Promise<string | undefined> =>

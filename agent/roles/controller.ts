@@ -107,10 +107,12 @@ export function createRoles(deps: RolesDeps): RolesController {
       const { uuid } = view.get('consensus')?.genesis ?? {};
       if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
       const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
+      const unset = unsetIn(view, roles);
+      const isShown = ({ role }: RoleState) => !unset.includes(role);
       if (world === undefined) {
         // A node without identity or settings must not hold a role.
         for (const seat of seats ?? []) void seat.tenure.resign('this node is no longer ready');
-        return { outputs: { roles: ages(unwanted(roles), clock.monotonicMs()) } };
+        return { outputs: { roles: ages(unwanted(roles).filter(isShown), clock.monotonicMs()) } };
       }
       slack = world.slack;
       if (world.reachable) {
@@ -127,12 +129,12 @@ export function createRoles(deps: RolesDeps): RolesController {
       if (world.may === true && seats !== undefined) await handover.resume(seats, uuid);
       const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
       const results = (seats ?? []).map((seat) =>
-        seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
+        unset.includes(seat.role.name) ? seat.decide({ ...world, may: UNSET }) : seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
       );
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
       }
-      return outcomeOf(roles, world, results, deps.states, (states) => ages(states, clock.monotonicMs()));
+      return outcomeOf(roles, world, results, deps.states, (states) => ages(states.filter(isShown), clock.monotonicMs()));
     },
     resignAll,
     isIn: (cluster) => cluster === heldIn,
@@ -191,6 +193,13 @@ function stateOf(
   return replica === undefined ? own : { ...own, replica };
 }
 
+/** Names of the roles that the settings do not ask for. */
+function unsetIn(view: View, roles: readonly Role[]): readonly string[] {
+  const settings = view.get('facts')?.settings.settings;
+  return roles.filter(({ isWanted }) => isWanted && !(settings && isWanted(settings))).map(({ name }) => name);
+}
+
+const UNSET: Obstacle = { reason: 'the settings of this node do not ask for it', endedBy: 'other settings' };
 const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'its next boot' };
 const OTHER_CLUSTER: Obstacle = {
   reason: 'this node is ending the roles of its former cluster',

@@ -56,6 +56,8 @@ export interface Role extends Common {
   readonly state?: StateFolder;
   /** A workload that must run on a node before it takes the role. */
   readonly requires?: WorkloadName;
+  /** A role that the settings do not ask for is neither taken nor shown. */
+  isWanted?(settings: Settings): boolean;
   /** Before the units start; and while they run, after a restart of the agent. */
   prepare?(context: RoleContext, signal: AbortSignal): Promise<void>;
   /** Started in this order, stopped in the reverse one. All of them end with the lease. */

@@ -1,3 +1,4 @@
+import { createLanAddress } from './gateway/lan-address.ts';
 import { createGateway } from './gateway/workload.ts';
 import { home } from './home/workload.ts';
 import { createJupyterhub } from './jupyterhub/workload.ts';
@@ -18,6 +19,7 @@ export const WORKLOADS: readonly Workload[] = [
   nodeMetrics,
   // Before k3s, which may need a port of it.
   createGateway(),
+  createLanAddress(),
   home,
   munge,
   createSlurmController(),

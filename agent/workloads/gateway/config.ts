@@ -40,7 +40,7 @@ export function needsCertificate(doors: readonly Door[]): boolean {
  * client that comes in between waits for the next holder: `retries` is a matter of seconds. Connections that are open
  * when a holder dies end as soon as TCP knows it. Pure.
  *
- * @param addresses of this node on its LANs, IPv4
+ * @param addresses of this node on its LANs, IPv4; `transparent` binds the shared one while another node has it
  * @param certificate its file
  */
 export function renderConfig(
@@ -76,10 +76,10 @@ function section({ name, port, to }: Door, addresses: readonly string[], certifi
   const lines = isWeb
     ? [
         'mode http',
-        `bind ${where} ssl crt ${certificate} alpn h2,http/1.1`,
+        `bind ${where} transparent ssl crt ${certificate} alpn h2,http/1.1`,
         'option http-server-close',
         'option forwardfor',
       ]
-    : ['mode tcp', `bind ${where}`, 'timeout client 1h', 'timeout server 1h'];
+    : ['mode tcp', `bind ${where} transparent`, 'timeout client 1h', 'timeout server 1h'];
   return `\nlisten ${name}\n${[...lines, `server holder ${to} tcp-ut 10s`].map((line) => `  ${line}\n`).join('')}`;
 }

@@ -48,7 +48,7 @@ test('HAProxy runs with one configuration, also under the next agent', async (t)
   assert.deepEqual(await gateway.units(context), first);
   assert.deepEqual(await createGateway().units(context), first);
   const config = readFileSync(`${context.paths.run}/gateway/haproxy.cfg`, 'utf8');
-  assert.match(config, /bind 127\.0\.0\.1:8443 ssl/);
+  assert.match(config, /bind 127\.0\.0\.1:8443 transparent ssl/);
   assert.doesNotMatch(config, /fd00/);
 });
 

@@ -41,10 +41,12 @@ export function createGateway(): NodeWorkload {
     async units(context) {
       const doors = doorsHere(context);
       if (doors.length === 0) return nothingToDo(context);
-      const addresses = lanAddressesOf(context);
-      if (addresses.length === 0) {
+      const own = lanAddressesOf(context);
+      if (own.length === 0) {
         return { reason: 'this node has no IPv4 address on a LAN', endedBy: 'an address: ip address' };
       }
+      const { address: shared } = context.settings.expose;
+      const addresses = shared === undefined || own.includes(shared) ? own : [...own, shared];
       const places = placesIn(context);
       const certificate = needsCertificate(doors) ? await certificateFor(context, addresses) : '';
       if (typeof certificate !== 'string') return certificate;

@@ -1,7 +1,7 @@
-import * as z from 'zod';
 import { stepOf } from '../../config/steps.ts';
 import type { Page } from '../../host/web.ts';
-import { boottime, clock, files, unixSocket, web } from '../../host.ts';
+import { boottime, clock, unixSocket, web } from '../../host.ts';
+import { leaseEndMs } from '../lease-file.ts';
 import { pageDocument } from './document.ts';
 import { renderPage } from './render.ts';
 
@@ -21,9 +21,6 @@ const FRESH_MS = 1_000;
 const ASK_MS = stepOf('slowest').answerMs;
 /** Timers do not count the sleep of a machine: look at the lease this often, though it may last longer. */
 const WATCH_MS = 2_000;
-const LEASE_LIMIT = 1_024;
-
-const leaseDocument = z.object({ endsMs: z.number() });
 
 /**
  * `node-agent page`: serve the status page until the signal, or until the lease of the role is over. It looks at
@@ -51,9 +48,7 @@ export async function servePage(options: PageOptions, stop: AbortSignal): Promis
 /** 0 or less without a lease. */
 async function leaseLeftMs(file: string): Promise<number> {
   try {
-    const found = await files.readLimited(file, LEASE_LIMIT);
-    const { endsMs } = leaseDocument.parse(JSON.parse(found?.bytes.toString('utf8') ?? 'null'));
-    return endsMs - boottime.sinceBootMs();
+    return (await leaseEndMs(file)) - boottime.sinceBootMs();
   } catch {
     return 0;
   }
