@@ -10,7 +10,8 @@ from sqlalchemy import event
 from sqlalchemy.orm import Session
 
 sys.path.insert(0, os.path.dirname(__file__))
-from clusteros_notebooks import Accounts, Notebook
+from clusteros_logins import Accounts
+from clusteros_notebooks import Notebook
 
 with open('/run/clusteros/jupyterhub/settings.json') as file:
     settings = json.load(file)
@@ -27,6 +28,10 @@ c.JupyterHub.cleanup_servers = False
 
 c.JupyterHub.authenticator_class = Accounts
 c.Authenticator.allow_all = True
+c.Accounts.folder = f'{state}/accounts'
+c.Authenticator.auth_refresh_age = 1
+c.Authenticator.refresh_pre_spawn = True
+c.JupyterHub.template_paths = [f'{os.path.dirname(__file__)}/pages']
 c.JupyterHub.spawner_class = Notebook
 c.Notebook.limits = settings['limits']
 c.Spawner.environment = {'JUPYTERHUB_IDLE_SECONDS': str(settings['idleSeconds'])}
@@ -55,21 +60,19 @@ def save(session):
     os.replace(f'{saved}.new', saved)
 `;
 
-/** Logins and notebooks, in the process of the hub. */
-export const SPAWNER = String.raw`"""Logins by the accounts of the cluster, and notebooks as jobs of SLURM."""
+/** Notebooks, in the process of the hub. */
+export const SPAWNER = String.raw`"""Notebooks as jobs of SLURM."""
 
 import asyncio
-import json
 import re
 import secrets
 
-from jupyterhub.auth import Authenticator
+from clusteros_logins import ask_helper
 from jupyterhub.spawner import Spawner
 from tornado.web import HTTPError
 from traitlets import Dict, default
 
 JOB = 'jupyter-notebook'
-HELPER = '/run/clusteros-notebooks.sock'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
 PORTS = range(32768, 61000)
 TITLES = {'cores': 'Processor cores', 'memory': 'Memory in GiB', 'hours': 'Ends after hours'}
@@ -84,16 +87,6 @@ class Refused(HTTPError):
         self.jupyterhub_message = message
 
 
-async def ask_helper(**request):
-    """What needs root: see notebook_helper.py."""
-    reader, writer = await asyncio.open_unix_connection(HELPER)
-    try:
-        writer.write(json.dumps(request).encode() + b'\n')
-        return json.loads(await asyncio.wait_for(reader.read(), 90))
-    finally:
-        writer.close()
-
-
 async def slurm(*argv):
     """Output of a command; None when SLURM does not answer, as during a failover."""
     process = await asyncio.create_subprocess_exec(
@@ -105,14 +98,6 @@ async def slurm(*argv):
         process.kill()
         return None
     return output.decode() if process.returncode == 0 else None
-
-
-class Accounts(Authenticator):
-    """Passwords are checked by PAM on the node of the hub."""
-
-    async def authenticate(self, handler, data):
-        answer = await ask_helper(do='login', user=data['username'], password=data['password'])
-        return data['username'] if answer.get('done') else None
 
 
 class Notebook(Spawner):

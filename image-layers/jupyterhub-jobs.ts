@@ -2,9 +2,10 @@
 
 /** The only part that runs as root. */
 export const NOTEBOOK_HELPER = String.raw`"""
-What notebooks need root for, one request for each connection. The hub may have a password checked, and start and end the
+What notebooks need root for, one request for each connection. The hub may have a password or link checked, and start and end the
 notebook of an account: nothing else, and for no user of the system. An account may have its own home directory made.
 """
+import hmac
 import json
 import os
 import pwd
@@ -12,6 +13,7 @@ import re
 import socket
 import struct
 import subprocess
+import time
 
 import pamela
 
@@ -47,6 +49,15 @@ def login(user, password):
     return {'done': True}
 
 
+def link(user, digest):
+    try:
+        with open(f'/etc/userdb/{user.pw_name}.login-link') as file:
+            issued = json.load(file)
+    except FileNotFoundError:
+        return {}
+    return {'done': hmac.compare_digest(issued['digest'], digest) and time.time() < issued['until']}
+
+
 def stop(user):
     ended = as_user(user, ['scancel', f'--user={user.pw_name}', f'--name={JOB}'])
     return {'done': True} if ended.returncode == 0 else {'error': ended.stderr[-300:]}
@@ -75,7 +86,7 @@ def answer(asker, request):
         return {'done': True}
     if asker != pwd.getpwnam(HUB).pw_uid:
         return {'error': 'permission denied'}
-    do = {'login': login, 'start': start, 'stop': stop}[request.pop('do')]
+    do = {'login': login, 'link': link, 'start': start, 'stop': stop}[request.pop('do')]
     return do(account(request.pop('user')), **request)
 
 

@@ -1,5 +1,6 @@
 import { HUB_CONFIG, SPAWNER } from './jupyterhub-hub.ts';
 import { NOTEBOOK, NOTEBOOK_HELPER } from './jupyterhub-jobs.ts';
+import { LOGIN_PAGE, LOGINS } from './jupyterhub-logins.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
 
@@ -107,6 +108,8 @@ account required pam_unix.so
 `,
     },
     { path: `${PROGRAMS}/jupyterhub_config.py`, mode: 0o644, text: HUB_CONFIG },
+    { path: `${PROGRAMS}/clusteros_logins.py`, mode: 0o644, text: LOGINS },
+    { path: `${PROGRAMS}/pages/login.html`, mode: 0o644, text: LOGIN_PAGE },
     { path: `${PROGRAMS}/clusteros_notebooks.py`, mode: 0o644, text: SPAWNER },
     { path: `${PROGRAMS}/notebook_helper.py`, mode: 0o644, text: NOTEBOOK_HELPER },
     { path: `${PROGRAMS}/notebook`, mode: 0o755, text: NOTEBOOK },

@@ -45,3 +45,12 @@ export function unknownAccount(name: string): AgentError {
     fix: 'node-agent user list',
   });
 }
+
+export function disabledAccount(name: string): AgentError {
+  return new AgentError({
+      code: 'account.disabled',
+      exit: 'refused',
+      message: `the account ${name} is disabled`,
+      fix: `node-agent user enable ${name}`,
+    });
+}

@@ -25,6 +25,7 @@ function station(t: TestContext, silent: readonly string[] = []) {
       put('etc/passwd', 'root:x:0:0::/root:/bin/bash\nada:x:1000:1000::/home/ada:/bin/bash\n'),
     ],
     isShared: () => false,
+loginPage: () => 'https://lab.local/hub/login',
     logout: async (id) => {
       loggedOut.push(id);
       return silent;

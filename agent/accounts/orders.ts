@@ -1,8 +1,10 @@
 import type { Done } from '../engine/done.ts';
 import { AgentError, isExpected } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
+import { clock } from '../host.ts';
 import { viewOfKey } from './keys.ts';
-import { requireNewName, reserved, systemNames } from './names.ts';
+import { newLinkSecret } from './login-link.ts';
+import { disabledAccount, requireNewName, reserved, systemNames } from './names.ts';
 import { createAccountStore } from './store.ts';
 import { SYSTEM_GROUPS } from './system-groups.ts';
 import { homeOf } from './userdb.ts';
@@ -14,6 +16,8 @@ export interface AccountDeps {
   readonly systemAccounts: readonly string[];
   /** Whether the home directories are those of all nodes. */
   readonly isShared: () => boolean;
+  /** See `loginPageOf`. */
+  readonly loginPage: () => string;
   /** See `createLogout`. */
   readonly logout: (id: number) => Promise<readonly string[]>;
   /** What becomes of the jobs that wait in the queue. @returns how many @throws AgentError `slurm.`, `node.` */
@@ -26,7 +30,8 @@ type AccountStore = ReturnType<typeof createAccountStore>;
 type WishTo<Act extends AccountWish['act']> = Extract<AccountWish, { act: Act }>;
 
 /** Carries out what an operator wants of the accounts. @throws AgentError `account.`; EtcdError without a quorum */
-export function createAccountOrders({ etcd, systemAccounts, isShared, logout, changeJobsOf }: AccountDeps) {
+export function createAccountOrders(deps: AccountDeps) {
+  const { etcd, systemAccounts, isShared, logout, changeJobsOf } = deps;
   const store = createAccountStore(etcd);
   const mayCreate = async (name: string) => requireNewName(name, await systemNames(systemAccounts));
 
@@ -58,7 +63,7 @@ export function createAccountOrders({ etcd, systemAccounts, isShared, logout, ch
       const jobs = await jobsNote(id, 'release-jobs');
       return { done: `${name} can log in again`, ...(jobs ? { note: jobs } : {}) };
     }
-    await store.edit(name, (record) => ({ ...record, disabled: true }));
+    await store.edit(name, ({ link: _, ...record }) => ({ ...record, disabled: true }));
     // Before the running jobs end: the next ones would take their place. SLURM must still know the account.
     const jobs = await jobsNote(id, act === 'remove' ? 'cancel-jobs' : 'hold-jobs');
     if (act === 'remove') await store.remove(name);
@@ -107,6 +112,8 @@ export function createAccountOrders({ etcd, systemAccounts, isShared, logout, ch
       case 'set-password':
         await store.edit(wish.name, ({ password: _, ...record }) => ({ ...record, password: wish.password }));
         return { done: `${wish.name} has ${wish.password === undefined ? 'no' : 'a new'} password` };
+      case 'login-link':
+        return loginLink(store, wish, deps.loginPage());
       case 'join-group':
         return joinGroup(wish);
       case 'leave-group':
@@ -126,6 +133,16 @@ async function groupId(store: AccountStore, name: string): Promise<number> {
     message: `the cluster has no group ${JSON.stringify(name.slice(0, 80))}`,
     fix: 'create it: node-agent user group add GROUP',
   });
+}
+
+async function loginLink(store: AccountStore, { name, hours }: WishTo<'login-link'>, page: string): Promise<Done> {
+  const { secret, digest } = newLinkSecret();
+  const until = Math.floor(clock.wallClock().getTime() / 1_000) + hours * 3_600;
+  await store.edit(name, (record) => {
+    if (record.disabled) throw disabledAccount(name);
+    return { ...record, link: { digest, until } };
+  });
+  return { done: `${page}#${name}:${secret}` };
 }
 
 async function removeKey(store: AccountStore, { name, key }: WishTo<'remove-key'>): Promise<Done> {

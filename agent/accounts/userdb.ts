@@ -43,7 +43,7 @@ function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number)
 
 function addUser(
   files: Map<string, SmallFile>,
-  { name, id, keys, password, disabled }: Account,
+  { name, id, keys, password, link, disabled }: Account,
   isShared: boolean,
 ): void {
   const secrets = disabled
@@ -61,6 +61,8 @@ function addUser(
   files.set(`${id}.user`, { target: `${name}.user` });
   files.set(`${name}.user-privileged`, record({ privileged: secrets }, SECRET));
   files.set(`${id}.user-privileged`, { target: `${name}.user-privileged` });
+  // For the helper of the notebooks; systemd ignores it.
+  if (link !== undefined && !disabled) files.set(`${name}.login-link`, record(link, SECRET));
 }
 
 /** @param isShared see `sharesHomes` */

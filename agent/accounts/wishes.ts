@@ -2,6 +2,8 @@ import * as z from 'zod';
 import { readPublicKey } from '../../settings/ssh-keys.ts';
 import { sshKey, yescryptHash } from '../records/records.ts';
 
+export const MOST_LINK_HOURS = 14 * 24;
+
 /** Whether it is a good name is said by the order, with what to do. */
 const name = z.string().min(1).max(300);
 const names = z.array(name).max(1_000);
@@ -18,6 +20,7 @@ export const accountWish = z.discriminatedUnion('act', [
   z.strictObject({ act: z.literal('remove-key'), name, key: name }),
   /** Without a password there is none any more. */
   z.strictObject({ act: z.literal('set-password'), name, password }),
+  z.strictObject({ act: z.literal('login-link'), name, hours: z.int().min(1).max(MOST_LINK_HOURS) }),
   z.strictObject({ act: z.enum(['disable', 'enable', 'remove']), name }),
   /** A group that is new is made. */
   z.strictObject({ act: z.literal('join-group'), group: name, names }),

@@ -57,6 +57,14 @@ export const USER_COMMANDS: readonly CommandRow[] = [
     load: async () => (await import('./user.ts')).userPasswd,
   },
   {
+    name: 'user login-link',
+    summary: 'print a link for one login to the notebooks; it replaces the previous link',
+    args: '<name>',
+    options: [['--hours <number>', 'how long it is valid (default: 24)']],
+    examples: ['sudo node-agent user login-link anna', 'sudo node-agent user login-link anna --hours 72'],
+    load: async () => (await import('./user.ts')).userLoginLink,
+  },
+  {
     name: 'user disable',
     summary: 'refuse logins of an account, and end its sessions on every node',
     args: '<name>',

@@ -2,7 +2,7 @@ import { readKeyFile } from '../../settings/ssh-keys.ts';
 import { unknownAccount } from '../accounts/names.ts';
 import { hashPassword } from '../accounts/password.ts';
 import type { AccountsView, AccountView } from '../accounts/view.ts';
-import type { AccountWish } from '../accounts/wishes.ts';
+import { type AccountWish, MOST_LINK_HOURS } from '../accounts/wishes.ts';
 import { AgentError } from '../errors.ts';
 import { files, terminal } from '../host.ts';
 import { confirm } from '../terminal/confirm.ts';
@@ -96,6 +96,23 @@ export async function userPasswd(
 ): Promise<void> {
   const password = options.remove ? {} : { password: await newPassword() };
   await change(context, options, { act: 'set-password', name, ...password });
+}
+
+export async function userLoginLink(
+  context: Context,
+  options: Options & { readonly hours?: string },
+  [name = '']: Names,
+): Promise<void> {
+  const { hours = '24' } = options;
+  if (!/^[1-9]\d*$/.test(hours) || Number(hours) > MOST_LINK_HOURS) {
+    throw new AgentError({
+      code: 'account.link-hours',
+      exit: 'usage',
+      message: `invalid value for --hours: ${JSON.stringify(hours)}`,
+      fix: `give a number from 1 to ${MOST_LINK_HOURS}`,
+    });
+  }
+  await change(context, options, { act: 'login-link', name, hours: Number(hours) });
 }
 
 export async function userDisable(context: Context, options: Options, [name = '']: Names): Promise<void> {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { hasSharedHomes } from '../accounts/homes.ts';
+import { loginPageOf } from '../accounts/login-link.ts';
 import type { AccountDeps } from '../accounts/orders.ts';
 import type { KeyHolder } from '../cluster-key/held-keys.ts';
 import type { ConsensusPart } from '../consensus/consensus.ts';
@@ -73,6 +74,7 @@ export function createOrders(deps: OrderDeps): Operations {
     accounts: {
       systemAccounts: deps.paths.systemAccounts,
       isShared: () => hasSharedHomes(store.get('facts')?.settings.settings),
+      loginPage: () => loginPageOf(store.get('facts')?.settings.settings),
       logout: deps.logout,
       changeJobsOf: deps.slurm.changeJobsOf,
     },

@@ -117,6 +117,8 @@ export const accountRecord = z.object({
   id: accountId,
   keys: z.array(sshKey),
   password: yescryptHash.optional(),
+  /** For one login to the notebooks: SHA-256 of its secret, and its end in seconds since 1970. */
+  link: z.object({ digest: z.string().regex(/^[0-9a-f]{64}$/), until: z.int() }).optional(),
   disabled: z.boolean().optional(),
   /** Ids. One of a group that was removed means nothing: no other group gets it. */
   groups: z.array(z.int().min(1).max(ACCOUNT_IDS.last)),

@@ -103,6 +103,8 @@ export interface Account {
   readonly keys: readonly string[];
   /** As crypt(5) has it. */
   readonly password?: string | undefined;
+  /** See `accountRecord`. */
+  readonly link?: { readonly digest: string; readonly until: number } | undefined;
   readonly disabled?: boolean | undefined;
   /** Ids of groups; some may be gone. */
   readonly groups: readonly number[];

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { unknownAccount } from '../../accounts/names.ts';
+import { disabledAccount, unknownAccount } from '../../accounts/names.ts';
 import { AgentError } from '../../errors.ts';
 import { clock, files } from '../../host.ts';
 import { accountName } from '../../records/records.ts';
@@ -47,14 +47,7 @@ export function createAccess(nowMs = clock.monotonicMs) {
 export async function userAccess(context: Pick<NodeContext, 'ask' | 'view'>, name: string): Promise<string> {
   const user = context.view.get('registry')?.accounts?.users.find((it) => it.name === name);
   if (user === undefined) throw unknownAccount(name);
-  if (user.disabled) {
-    throw new AgentError({
-      code: 'account.disabled',
-      exit: 'refused',
-      message: `the account ${name} is disabled`,
-      fix: `node-agent user enable ${name}`,
-    });
-  }
+  if (user.disabled) throw disabledAccount(name);
   const access = await askServers(context, USER_ACCESS, accessSchema, { name, id: user.id });
   if (access === undefined) throw noAccess();
   return kubeconfigText(NAME, access, userGrant(user).namespace);
