@@ -8,6 +8,7 @@ import { container } from './container.ts';
 import { gateway } from './gateway.ts';
 import { hardware } from './hardware.ts';
 import { home } from './home.ts';
+import { jobLogins } from './job-logins.ts';
 import { jupyterhub } from './jupyterhub.ts';
 import { k3s } from './k3s.ts';
 import type { BaseName, Layer } from './layer.ts';
@@ -35,6 +36,7 @@ const METAL = [
   k3s,
   home,
   jupyterhub,
+  jobLogins,
 ] as const;
 
 /** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
@@ -55,6 +57,7 @@ const LAYERS = {
     k3s,
     home,
     jupyterhub,
+    jobLogins,
   ],
   // The same packages, so that both come from one tree.
   docker: [
@@ -73,6 +76,7 @@ const LAYERS = {
     k3s,
     home,
     jupyterhub,
+    jobLogins,
     container,
   ],
   usb: METAL,
@@ -94,13 +98,14 @@ export const ALL_LAYERS: readonly Layer[] = [
   k3s,
   home,
   jupyterhub,
+  jobLogins,
   nodeMetrics,
   gateway,
   container,
 ];
 
 /** Layers that a definition may leave out. */
-const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub'] as const;
+const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub', 'job_logins'] as const;
 type OptionalLayer = (typeof OPTIONAL_LAYERS)[number];
 
 export function layersFor(
@@ -126,5 +131,5 @@ export function adoptedLayers(
   ];
 }
 
-/** The environment of notebooks is made inside an image. */
-const IMAGE_ONLY: readonly Layer[] = [base, virtual, jupyterhub];
+/** The environment of notebooks is made inside an image, and who may log in stays the decision of the machine. */
+const IMAGE_ONLY: readonly Layer[] = [base, virtual, jupyterhub, jobLogins];

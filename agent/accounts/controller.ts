@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
+import { selfIn } from '../engine/self.ts';
+import { changedLabels } from '../config/labels.ts';
 import { clock, files, smallFiles } from '../host.ts';
 import type { Paths } from '../paths.ts';
 import type { Accounts } from '../registry/registry.ts';
@@ -7,7 +9,7 @@ import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
 import { systemNames } from './names.ts';
 import type { Sessions } from './sessions.ts';
-import { planRecords, recordsOf } from './userdb.ts';
+import { planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
 type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts'>;
 
@@ -30,10 +32,10 @@ const LIMIT = 32 * 1024;
 export function createAccounts(paths: AccountPaths, sessions: Sessions): AccountsPart {
   let lookMs = 0;
   let applied:
-    | { accounts: Accounts; isShared: boolean; atMs: number; conditions: readonly FoundCondition[] }
+    | { accounts: Accounts; isShared: boolean; isLogin: boolean; atMs: number; conditions: readonly FoundCondition[] }
     | undefined;
 
-  const apply = async (accounts: Accounts, isShared: boolean): Promise<void> => {
+  const apply = async (accounts: Accounts, isShared: boolean, isLogin: boolean): Promise<void> => {
     if (applied === undefined) {
       await files.needFolder(paths.userdb, 0o755);
       await files.removeLeftovers(paths.userdb);
@@ -41,11 +43,12 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
     if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
     const system = await systemNames(paths.systemAccounts);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
-    const { written, removed } = planRecords(recordsOf(accounts, system, isShared), found);
+    const records = recordsOf(accounts, system, isShared);
+    const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
     const hidden = [...accounts.users, ...accounts.groups].map(({ name }) => name);
     const conditions = hidden.filter((name) => system.has(name)).map(taken);
-    applied = { accounts, isShared, atMs: clock.monotonicMs(), conditions };
+    applied = { accounts, isShared, isLogin, atMs: clock.monotonicMs(), conditions };
   };
 
   return {
@@ -58,10 +61,12 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
         const settings = view.get('facts')?.settings.settings;
         if (accounts === undefined || settings === undefined) return {};
         const isShared = hasSharedHomes(settings);
+        const changes = view.get('registry')?.labels?.[selfIn(view)?.identity.id ?? ''];
+        const isLogin = 'login' in changedLabels(settings.labels, changes);
         const isDue = clock.monotonicMs() - (applied?.atMs ?? 0) >= VERIFY_MS;
         const isNew =
-          isDue || applied?.isShared !== isShared || !isDeepStrictEqual(applied.accounts, accounts);
-        if (isNew) await apply(accounts, isShared);
+          isDue || applied?.isShared !== isShared || applied.isLogin !== isLogin || !isDeepStrictEqual(applied.accounts, accounts);
+        if (isNew) await apply(accounts, isShared, isLogin);
         if (isNew || clock.monotonicMs() >= lookMs) {
           const enabled = new Set(enabledIds(accounts));
           // Beyond the ids that were given, a user may be one of this node alone.

@@ -36,6 +36,13 @@ export function recordsOf(
   return files;
 }
 
+/** On a node with the label `login`, for the layer `job_logins`. */
+export const LOGIN_NODE = 'clusteros.login-node';
+
+export function withLoginNode(records: Records): Records {
+  return new Map(records).set(LOGIN_NODE, record({}));
+}
+
 function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number): void {
   files.set(`${groupName}.group`, record({ groupName, gid, disposition: 'regular' }));
   files.set(`${gid}.group`, { target: `${groupName}.group` });

@@ -61,7 +61,7 @@ function rangeMistakes(document: unknown): Mistake[] {
 /** Accounting is of SLURM's jobs, and notebooks are such jobs. */
 function layerMistakes(document: unknown): Mistake[] {
   if (valueAt(document, ['layers', 'slurm']) !== false) return [];
-  return ['accounting', 'jupyterhub']
+  return ['accounting', 'jupyterhub', 'job_logins']
     .filter((name) => valueAt(document, ['layers', name]) === true)
     .map((name) => ({
       path: ['layers', name],

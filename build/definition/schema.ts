@@ -212,6 +212,7 @@ const definition = {
         .boolean()
         .default(false)
         .describe('JupyterHub: notebooks as jobs of SLURM; the build fetches it from PyPI.'),
+      job_logins: z.boolean().default(false).describe('Accounts may ssh only to nodes with the label login, or with a job of theirs.'),
     })
     .prefault({})
     .describe('Optional parts of the system.'),

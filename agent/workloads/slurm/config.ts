@@ -23,9 +23,14 @@ interface ConfigInputs {
   readonly closed: boolean;
   /** Of a job that asks for none, in MiB for each processor; a little until it is known. */
   readonly memory?: number | undefined;
+  /** See {@link JOB_LOGINS}. */
+  readonly adoptsLogins?: boolean;
   /** Job numbers begin above those that may have been given. */
   readonly firstJob?: number | undefined;
 }
+
+/** Of the layer `job_logins`: each job then needs a step that takes in the sessions of SSH. */
+export const JOB_LOGINS = '/etc/pam.d/clusteros-job-logins';
 
 /** Where slurmd keeps its jobs and their scripts. */
 export const NODE_SPOOL = '/var/spool/slurmd';
@@ -85,6 +90,7 @@ export function renderSlurmConf(it: ConfigInputs): string {
     `JobCompLoc=${it.stateFolder}/${ENDED_LOG}`,
     'MailProg=/bin/true',
     ...(it.firstJob === undefined ? [] : [`FirstJobId=${it.firstJob}`]),
+    ...(it.adoptsLogins ? ['PrologFlags=Contain'] : []),
     ...it.extra,
     `PartitionName=all Nodes=ALL Default=YES State=${state}`,
     ...Object.entries(it.partitions).flatMap(([name, label]) => [

@@ -6,7 +6,7 @@ import { readRecord } from '../../../own-record.ts';
 import type { RoleContext } from '../../workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
 import { configFile, configFolder, slurm } from '../commands.ts';
-import { CGROUP_CONF, GPUS_FILE, renderSlurmConf } from '../config.ts';
+import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
 import { CLI_FILTER_LUA } from '../mpi.ts';
 import { CONTROLLER } from '../node.ts';
 import { JOB_SUBMIT_LUA } from '../submission.ts';
@@ -54,6 +54,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
   let judged: Additions | undefined;
   let memory: number | undefined;
   let labelled = '';
+  let adoptsLogins = false;
 
   const fileOf = (context: RoleContext) => path.join(stateFolder(context), TAKEN);
   const render = (context: RoleContext, additions: Additions) =>
@@ -61,6 +62,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       ...start,
       ...additions,
       memory,
+      adoptsLogins,
       cluster: clusterNameOf(context),
       hostName: network.hostname(),
       address: context.address ?? '',
@@ -70,6 +72,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
   return {
     async write(context, next) {
       start = next;
+      adoptsLogins = (await files.look(JOB_LOGINS)) !== undefined;
       const { paths } = context;
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
