@@ -55,7 +55,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
     controller: {
       name: 'accounts',
       inputs: ['facts', 'registry'],
-      outputs: [],
+      outputs: ['userdb'],
       async reconcile(view): Promise<Outcome> {
         const accounts = view.get('registry')?.accounts;
         const settings = view.get('facts')?.settings.settings;
@@ -75,7 +75,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
           lookMs = clock.monotonicMs() + (isNew || closed.length > 0 ? SOON_MS : LOOK_MS);
         }
         const conditions = [...(applied?.conditions ?? []), ...homeConditions(settings)];
-        return { conditions, againMs: lookMs - clock.monotonicMs() };
+        return { outputs: { userdb: 'written' }, conditions, againMs: lookMs - clock.monotonicMs() };
       },
     },
     async isOpen(id) {

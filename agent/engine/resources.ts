@@ -32,6 +32,8 @@ export interface Resources {
   timers: Timers;
   /** The cluster's state in etcd, as last seen by watch. Writer: `registry`. */
   registry: Registry;
+  /** The system has the accounts of the registry; absent before, and in a cluster without any. */
+  userdb: 'written';
   /** The roles that run here or elsewhere. Writer: `roles`. */
   roles: readonly RoleState[];
   /** What runs on every node, as it is here. Writer: `workloads`. */

@@ -102,7 +102,7 @@ export function createEvery(deps: EveryDeps): EveryController {
 
   return {
     name: 'workloads',
-    inputs: ['facts', 'clusterKey', 'consensus', 'registry', 'mesh', 'ownCard'],
+    inputs: ['facts', 'clusterKey', 'consensus', 'registry', 'userdb', 'mesh', 'ownCard'],
     outputs: ['workloads'],
     timeoutMs: PASS_MS,
     reconcile: (view, signal) =>

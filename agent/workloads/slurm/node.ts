@@ -135,6 +135,9 @@ function obstacleOf(context: NodeContext): Obstacle | undefined {
   if (context.view.get('workloads')?.find((it) => it.name === 'munge')?.state !== 'running') {
     return { reason: 'munge does not run yet', endedBy: 'node-agent status says what munge waits for' };
   }
+  if (context.view.get('registry')?.accounts !== undefined && context.view.get('userdb') === undefined) {
+    return { reason: 'this node has not written the accounts yet', endedBy: 'a few seconds' };
+  }
   // Jobs begin in their home directories.
   const home = context.view.get('workloads')?.find((it) => it.name === 'home');
   if (sharesHomes(context.settings.workloads.home) && home !== undefined && home.state !== 'running') {
