@@ -116,7 +116,7 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
     const imageId = `${plan.base.name}-${plan.arch}-${packages.key.slice(0, 12)}`;
     const root = await makeRootTree({
       plan,
-      packages: await treeOf([packages.tar, ...(notebooks === undefined ? [] : [notebooks.tar])]),
+      packages: await treeOf([packages.tar, ...(notebooks?.tars ?? [])]),
       agent: await open(agent.file),
       largeFiles: large,
       ownFiles: [...recipe.ownFiles(plan, ids), ...(await licenceFiles())],

@@ -79,12 +79,17 @@ function homeMistakes(document: unknown): Mistake[] {
   return [{ path, text: 'expected layers: {home: true} too' }];
 }
 
-/** The gateway would answer that nobody serves them. */
+/** Settings that would have no effect without their layer. */
 function notebookMistakes(document: unknown): Mistake[] {
-  const path = ['node', 'expose', 'jupyter'];
-  if (valueAt(document, path) === undefined || valueAt(document, ['layers', 'jupyterhub']) === true)
-    return [];
-  return [{ path, text: 'expected layers: {jupyterhub: true} too' }];
+  const needs = [
+    { path: ['node', 'expose', 'jupyter'], layer: 'jupyterhub' },
+    { path: ['environments'], layer: 'jupyterhub' },
+    { path: ['node', 'workloads', 'jupyterhub', 'images'], layer: 'k3s' },
+  ];
+  const isSet = (value: unknown) => typeof value === 'number' || Object.keys(value ?? {}).length > 0;
+  return needs
+    .filter(({ path, layer }) => isSet(valueAt(document, path)) && valueAt(document, ['layers', layer]) !== true)
+    .map(({ path, layer }) => ({ path, text: `expected layers: {${layer}: true} too` }));
 }
 
 /** What the cloud-init of Debian 12 (22.4.2-1+deb12u4, run) drops or changes, though later ones do not. */

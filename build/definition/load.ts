@@ -9,6 +9,7 @@ import { files, places } from '../host.ts';
 import { secretByName, secretIn } from '../secrets.ts';
 import { crossChecks } from './cross-checks.ts';
 import type { DefinedFile, Definition } from './definition.ts';
+import { readEnvironments } from './environments.ts';
 import { invalidDocument, readDocumentFile } from './invalid-document.ts';
 import { definitionSchema, type Settings } from './schema.ts';
 
@@ -28,7 +29,7 @@ const DEFINITION = {
 export async function loadDefinition(file?: string): Promise<Definition> {
   const found = file ?? ((await files.exists(DEFINITION_NAME)) ? DEFINITION_NAME : undefined);
   if (found === undefined)
-    return { ...definitionSchema.parse({}), files: [], origin: 'the built-in default' };
+    return { ...definitionSchema.parse({}), files: [], environments: [], origin: 'the built-in default' };
   const bytes = await readDocumentFile(found, DEFINITION);
   const checked = checkDefinition(bytes);
   if ('mistakes' in checked) throw invalidDocument(found, checked.mistakes, DEFINITION);
@@ -45,15 +46,17 @@ export async function loadDefinition(file?: string): Promise<Definition> {
       : [],
   );
   const large = await placeLargeFiles(checked.settings, path.dirname(found));
+  const locks = await readEnvironments(checked.settings.environments, path.dirname(found));
   const mistakes = [
     ...misread,
-    ...large.missing.map((mistake) => ({ ...mistake, place: checked.placeOf(mistake.path) })),
+    ...[...large.missing, ...locks.mistakes].map((mistake) => ({ ...mistake, place: checked.placeOf(mistake.path) })),
   ];
   if (mistakes.length > 0) throw invalidDocument(found, mistakes, DEFINITION);
   return {
     ...checked.settings,
     ...large.settings,
     files: sources.filter((source) => typeof source !== 'string'),
+    environments: locks.environments,
     origin: found,
   };
 }

@@ -60,6 +60,7 @@ function planFor(target: Target, definition: Definition, host: HostFacts, flags:
     apt,
     layers,
     ...contentOf(definition, base, layers),
+    ...(definition.environments.length === 0 ? {} : { environments: definition.environments }),
     ports: portsOf(definition).map(({ summary, port, protocol, audience }) => {
       return { name: summary, port, protocol, scope: audience };
     }),

@@ -1,3 +1,4 @@
+import type { LockedEnvironment } from './environments.ts';
 import type { Layer, LayerFile, LayerLink, LayerUnit } from '../../image-layers/layer.ts';
 import type { BaseProfile } from './bases.ts';
 
@@ -23,6 +24,8 @@ export interface Plan {
   readonly ownPackages: readonly string[];
   readonly files: readonly LayerFile[];
   readonly largeFiles: readonly LargeFile[];
+  /** Kernels of notebooks; absent without any. */
+  readonly environments?: readonly LockedEnvironment[];
   readonly links: readonly LayerLink[];
   readonly units: readonly LayerUnit[];
   readonly removes: readonly string[];

@@ -217,6 +217,16 @@ const definition = {
     .prefault({})
     .describe('Optional parts of the system.'),
   k3s: k3s.prefault({}).describe('Which k3s the layer k3s has.'),
+  environments: z
+    .record(
+      z.string().regex(/^(?!python3$)[a-z][a-z0-9-]{0,30}$/, 'expected a name of small letters, digits and -, but not python3'),
+      z.string().min(1),
+    )
+    .default({})
+    .meta({
+      description: 'Kernels for notebooks: names with lock files of pip or conda, relative to this definition.',
+      examples: [{ science: 'science.lock' }],
+    }),
   images: z
     .array(z.string().regex(archiveOfImages, EXPECTED_ARCHIVE))
     .default([])

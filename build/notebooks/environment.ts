@@ -5,6 +5,7 @@
 import * as path from 'node:path';
 import { JUPYTERHUB_FOLDER } from '../../image-layers/jupyterhub.ts';
 import { type Cache, keyOf } from '../cache.ts';
+import type { LockedEnvironment } from '../definition/environments.ts';
 import type { Plan } from '../definition/plan.ts';
 import { OperatorError } from '../errors.ts';
 import { download, ENDS_WITH_US, files, IN_OWN_NAMESPACES, proxy, run } from '../host.ts';
@@ -12,12 +13,13 @@ import type { Detail } from '../progress.ts';
 import { sourceLines } from '../rootfs/mmdebstrap.ts';
 import { requireNamespaces } from '../rootfs/namespaces.ts';
 import { withWorkFolder } from '../rootfs/work-folder.ts';
-import { type PythonPackage, pythonPackagesFor } from './packages.ts';
+import { PYTHONS, type PythonPackage, pythonPackagesFor } from './packages.ts';
 import { proxyFiles } from './proxy.ts';
 
 export interface NotebookEnvironment {
   readonly key: string;
-  readonly tar: string;
+  /** The hub, then the kernels of the definition. */
+  readonly tars: readonly string[];
   /** For the bill of materials. */
   readonly components: readonly object[];
 }
@@ -32,8 +34,19 @@ const INSTALL = path.join(import.meta.dirname, 'install');
 /** Of the files' times, and in the byte code: the same in every build. */
 const EPOCH = '1700000000';
 const AT_ONCE = 6;
+const INSTALL_KERNEL = path.join(import.meta.dirname, 'install-kernel');
+const KERNELS = '/usr/lib/clusteros/environments';
+/** Of the build host, which may trust a proxy that the base does not know. */
+const TRUSTED = '/etc/ssl/certs/ca-certificates.crt';
+/** It installs lock files of conda, and is no part of the image. */
+const MICROMAMBA = {
+  name: 'micromamba',
+  version: '2.9.0',
+  url: 'https://conda.anaconda.org/conda-forge/linux-64/micromamba-2.9.0-0.tar.bz2',
+  sha256: 'MAMBASUM',
+};
 
-/** @throws OperatorError `notebooks.download`, `notebooks.failed`, `namespaces.*`, `disk.full`, `interrupted` */
+/** @throws OperatorError `notebooks.download`, `notebooks.environment`, `namespaces.*`, `disk.full`, `interrupted` */
 export async function notebookEnvironment(
   plan: Plan,
   { cache, signal }: Options,
@@ -71,10 +84,56 @@ export async function notebookEnvironment(
       );
       await files.writeAtomic(path.join(parts, 'requirements.txt'), lines.join(''));
       report('installing the Python packages');
-      await install(plan, folder, parts, signal);
+      await install(plan, { folder, parts, script: INSTALL, target: JUPYTERHUB_FOLDER }, signal);
       await files.remove(parts);
     }));
-  return { key, tar: path.join(entry, TAR), components };
+  const all: NotebookEnvironment[] = [{ key, tars: [path.join(entry, TAR)], components }];
+  for (const locked of plan.environments ?? []) {
+    report(`installing the environment ${locked.name}`);
+    all.push(await kernelEnvironment(plan, locked, { cache, signal }));
+  }
+  return {
+    key: keyOf({ parts: all.map((it) => it.key) }),
+    tars: all.flatMap((it) => it.tars),
+    components: all.flatMap((it) => it.components),
+  };
+}
+
+async function kernelEnvironment(plan: Plan, locked: LockedEnvironment, { cache, signal }: Options): Promise<NotebookEnvironment> {
+  const { name, tool, lines } = locked;
+  const recipe = [await files.readText(INSTALL_KERNEL), MICROMAMBA.sha256];
+  const key = keyOf({ base: plan.base.name, name, lines, recipe });
+  const make = async (folder: string) => {
+    const parts = path.join(folder, 'parts');
+    await files.makeFolder(parts);
+    const head = tool === 'conda' ? '@EXPLICIT\n' : '';
+    await files.writeAtomic(path.join(parts, `${tool}.txt`), `${head}${lines.join('\n')}\n`);
+    await files.writeAtomic(path.join(parts, 'trusted.pem'), await files.readText(TRUSTED));
+    if (tool === 'conda') await fetchOne(MICROMAMBA, parts, signal);
+    const reaches = tool === 'conda' ? lines : ['https://pypi.org'];
+    try {
+      await install(plan, { folder, parts, script: INSTALL_KERNEL, target: `${KERNELS}/${name}`, reaches }, signal);
+    } catch (cause) {
+      if (!(cause instanceof OperatorError) || cause.code !== 'FAILCODE') throw cause;
+      throw new OperatorError({
+        code: 'notebooks.environment',
+        message: `${tool} could not install the environment ${name}`,
+        evidence: cause.evidence,
+        fix: `check the network, or lock it again for Linux on amd64${tool === 'pip' ? ` and Python ${PYTHONS[plan.base.name]}` : ''}: docs/notebooks.md`,
+        cause,
+      });
+    }
+    await files.remove(parts);
+  };
+  const entry = (await cache.lookup('notebooks', key)) ?? (await cache.store('notebooks', key, make));
+  return { key, tars: [path.join(entry, TAR)], components: lines.map((line) => componentOf(tool, line)) };
+}
+
+function componentOf(tool: LockedEnvironment['tool'], line: string): object {
+  const form = tool === 'pip' ? /^([\w.-]+).*?==([^\s;]+)/ : /\/([^/]+)-([^/-]+)-[^/-]+$/;
+  const [, name = '', version] = form.exec(line) ?? [];
+  const purl = `pkg:${tool === 'pip' ? 'pypi' : tool}/${name.toLowerCase()}@${version}`;
+  return { name, version, license: 'NOASSERTION', purl };
 }
 
 async function fetchAll(
@@ -123,11 +182,22 @@ async function fetchOne(
   });
 }
 
+interface Installation {
+  /** Gets the tar file. */
+  readonly folder: string;
+  readonly parts: string;
+  readonly script: string;
+  /** Folder in the image. */
+  readonly target: string;
+  /** Addresses that the script fetches. */
+  readonly reaches?: readonly string[];
+}
+
 /** A root with nothing but Python, in which pip installs what was fetched. Only the environment is kept of it. */
-async function install(plan: Plan, folder: string, parts: string, signal: AbortSignal): Promise<void> {
+async function install(plan: Plan, { folder, parts, script, target, reaches = [] }: Installation, signal: AbortSignal): Promise<void> {
   await requireNamespaces(signal);
   const asRoot = process.getuid?.() === 0;
-  const proxies = await proxy.proxyEnvironment(plan.apt.suites.map(({ uri }) => uri));
+  const proxies = await proxy.proxyEnvironment([...plan.apt.suites.map(({ uri }) => uri), ...reaches]);
   await withWorkFolder(folder, async ({ work, tmpfsBytes, recipe }) => {
     const inTmpfs =
       tmpfsBytes === undefined ? [] : [path.join(recipe, 'hooks/in-tmpfs'), work, String(tmpfsBytes)];
@@ -141,8 +211,8 @@ async function install(plan: Plan, folder: string, parts: string, signal: AbortS
       '--include=python3-venv',
       '--aptopt=Acquire::Retries "2"',
       ...(plan.apt.snapshot === undefined ? [] : ['--aptopt=Acquire::Check-Valid-Until "false"']),
-      `--customize-hook=copy-in ${parts} ${INSTALL} /tmp`,
-      `--customize-hook=chroot "$1" sh /tmp/install ${JUPYTERHUB_FOLDER} ${EPOCH}`,
+      `--customize-hook=copy-in ${parts} ${script} /tmp`,
+      `--customize-hook=chroot "$1" sh /tmp/${path.basename(script)} ${target} ${EPOCH}`,
       `--customize-hook=copy-out /tmp/${TAR} ${folder}`,
       plan.base.suite,
       '/dev/null',
