@@ -34,6 +34,7 @@ c.Authenticator.refresh_pre_spawn = True
 c.JupyterHub.template_paths = [f'{os.path.dirname(__file__)}/pages']
 c.JupyterHub.spawner_class = Notebook
 c.Notebook.limits = settings['limits']
+c.Notebook.images = settings['images']
 c.Spawner.environment = {'JUPYTERHUB_IDLE_SECONDS': str(settings['idleSeconds'])}
 c.Spawner.default_url = '/lab'
 # In the queue of SLURM.
@@ -61,16 +62,17 @@ def save(session):
 `;
 
 /** Notebooks, in the process of the hub. */
-export const SPAWNER = String.raw`"""Notebooks as jobs of SLURM."""
+export const SPAWNER = String.raw`"""Notebooks as jobs of SLURM, or as pods of Kubernetes."""
 
 import asyncio
+import importlib
 import re
 import secrets
 
-from clusteros_logins import ask_helper
+from clusteros_logins import ask_helper, id_of
 from jupyterhub.spawner import Spawner
 from tornado.web import HTTPError
-from traitlets import Dict, default
+from traitlets import Dict, List, default
 
 JOB = 'jupyter-notebook'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
@@ -83,7 +85,7 @@ class Refused(HTTPError):
     """Shown to the user."""
 
     def __init__(self, message):
-        super().__init__(400, message)
+        super().__init__(400, '%s', message)
         self.jupyterhub_message = message
 
 
@@ -100,12 +102,52 @@ async def slurm(*argv):
     return output.decode() if process.returncode == 0 else None
 
 
+class Job:
+    """One job for each account. SLURM alone knows whether it runs, so a new hub needs nothing but its name."""
+
+    def __init__(self, notebook):
+        self.notebook, self.user = notebook, notebook.user.name
+
+    async def create(self, chosen):
+        answer = await ask_helper(do='start', user=self.user, environment=self.notebook.get_env(), **chosen)
+        if not answer.get('done'):
+            raise Refused(answer.get('error', 'SLURM does not answer: try again in a minute'))
+
+    async def look(self):
+        """Its host, if it has one, and its state in words; None when it has ended."""
+        shown = await slurm('squeue', '--noheader', f'--user={self.user}', f'--name={JOB}', '--format=%T|%N|%r')
+        if shown is None:
+            return None, 'SLURM does not answer, which may be a failover'
+        for state, node, reason in (line.split('|', 2) for line in shown.splitlines()):
+            if state == 'RUNNING':
+                return f'{node}.clusteros.internal', f'The notebook starts on {node}'
+            if state != 'COMPLETING':
+                return None, f'Waits in the queue: {reason}'
+
+    async def remove(self):
+        return (await ask_helper(do='stop', user=self.user)).get('done')
+
+
 class Notebook(Spawner):
-    """
-    One job for each account. SLURM alone knows whether it runs, so a new hub needs nothing but its name.
-    """
+    """Runs in a Job or in a Pod, which have the same methods."""
 
     limits = Dict(config=True, help='Most cores, memory in GiB and hours of a notebook')
+    images = List(config=True, help='Container images for pods')
+    # The id of the account if it is a pod.
+    pod = None
+    message = 'Submitting the notebook'
+
+    def get_state(self):
+        return {'pod': self.pod} if self.pod else {}
+
+    def load_state(self, state):
+        self.pod = state.get('pod')
+
+    async def place(self):
+        if self.pod is None:
+            return Job(self)
+        # It takes seconds, and most hubs never need it.
+        return (await asyncio.to_thread(importlib.import_module, 'clusteros_pods')).Pod(self)
 
     @default('apply_user_options')
     def _check_options(self):
@@ -113,19 +155,17 @@ class Notebook(Spawner):
         return Notebook.choose
 
     async def options_form(self, spawner):
-        shown = await slurm('sinfo', '--noheader', '--format=%R') or 'all'
-        names = sorted(set(shown.split()), key=lambda name: (name != 'all', name))
-        partitions = ''.join(f'<option>{name}</option>' for name in names)
-        fields = ''.join(
-            f'<label for="{name}">{title}</label>'
-            f'<input class="form-control" type="number" name="{name}" id="{name}"'
-            f' min="1" max="{self.limits[name]}" value="{self.usual(name)}" required>'
-            for name, title in TITLES.items()
-        )
-        return (
-            f'{fields}<label for="partition">Partition</label>'
-            f'<select class="form-control" name="partition" id="partition">{partitions}</select>'
-        )
+        shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
+        names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
+        gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
+        fields = [number_field(name, title, 1, self.limits[name], self.usual(name)) for name, title in TITLES.items()]
+        if gpus:
+            fields.append(number_field('gpus', 'GPUs', 0, gpus, 0))
+        fields.append(choice_field('partition', 'Partition of SLURM', {name: name for name in names}))
+        if self.images:
+            places = {'': 'SLURM', **{image: f'Kubernetes: {image}' for image in self.images}}
+            fields.insert(0, choice_field('image', 'Runs in', places))
+        return ''.join(fields)
 
     def options_from_form(self, form):
         return {name: values[0] for name, values in form.items()}
@@ -135,66 +175,72 @@ class Notebook(Spawner):
 
     def choose(self, options):
         """Check what the user asks for, and keep it for the start."""
-        self.chosen = {'partition': str(options.get('partition', 'all'))}
-        if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', self.chosen['partition']):
+        self.chosen = {
+            name: number(TITLES[name], options.get(name, self.usual(name)), 1, most) for name, most in self.limits.items()
+        }
+        image, partition = options.get('image'), str(options.get('partition', 'all'))
+        gpus = number('GPUs', options.get('gpus', 0), 0, 64)
+        if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
             raise Refused('Partition: expected one of the list')
-        for name, most in self.limits.items():
-            text = str(options.get(name, self.usual(name)))
-            if not re.fullmatch(r'[1-9][0-9]{0,4}', text) or int(text) > most:
-                raise Refused(f'{TITLES[name]}: expected a number from 1 to {most}')
-            self.chosen[name] = int(text)
-
-    async def job(self):
-        """State, node and reason of the job; [] when there is none, None when SLURM does not answer."""
-        shown = await slurm(
-            'squeue', '--noheader', f'--user={self.user.name}', f'--name={JOB}', '--format=%T|%N|%r'
-        )
-        if shown is None:
-            return None
-        jobs = [line.split('|') for line in shown.splitlines()]
-        return next((job for job in jobs if job[0] != 'COMPLETING'), [])
+        if image and image not in self.images:
+            raise Refused('Runs in: expected one of the list')
+        if image and gpus:
+            raise Refused('GPUs: only notebooks in SLURM can have them')
+        self.chosen |= {'image': image} if image else {'partition': partition, 'gpus': gpus}
 
     async def start(self):
-        self.ip = '0.0.0.0'
-        self.port = secrets.choice(PORTS)
-        answer = await ask_helper(do='start', user=self.user.name, environment=self.get_env(), **self.chosen)
-        if not answer.get('done'):
-            raise Refused(answer.get('error', 'SLURM does not answer: try again in a minute'))
-        while (job := await self.job()) != []:
-            if job is not None and job[0] == 'RUNNING':
-                url = f'{job[1]}.clusteros.internal', self.port
-                if await answers(*url):
-                    return url
-            await asyncio.sleep(1)
+        self.ip, self.port, self.message = '0.0.0.0', secrets.choice(PORTS), Notebook.message
+        self.pod = id_of(self.user.name) if 'image' in self.chosen else None
+        place = await self.place()
+        await place.create(self.chosen)
+        while found := await place.look():
+            host, self.message = found
+            for _ in range(10):
+                if host and await answers(host, self.port):
+                    return host, self.port
+                await asyncio.sleep(0.1)
         raise Refused('The notebook has ended at once: ~/.jupyter-notebook.log says why')
 
     async def progress(self):
         while True:
-            job = await self.job()
-            if job is None:
-                message = 'SLURM does not answer, which may be a failover'
-            elif job == []:
-                message = 'Submitting the job'
-            elif job[0] == 'RUNNING':
-                message = f'The notebook starts on {job[1]}'
-            else:
-                message = f'Waits in the queue: {job[2]}'
-            yield {'progress': 50, 'message': message}
+            yield {'progress': 50, 'message': self.message}
             await asyncio.sleep(5)
 
     async def poll(self):
-        job = await self.job()
+        place = await self.place()
+        # The agents end the jobs of an account that is disabled, but no pods.
+        if self.pod and self.pod != id_of(self.user.name):
+            return 0 if await place.remove() else None
         # A queue that was restored after a crash may lack a job that runs.
-        if job != [] or (self.server and await answers(self.server.ip, self.server.port)):
+        if await place.look() or (self.server and await answers(self.server.ip, self.server.port)):
             return None
         return 0
 
     async def stop(self, now=False):
+        place = await self.place()
         for _ in range(12):
-            if (await ask_helper(do='stop', user=self.user.name)).get('done'):
+            if await place.remove():
                 return
             await asyncio.sleep(5)
-        raise Refused('SLURM does not answer: the notebook ends later, when it is idle')
+        raise Refused('The notebook cannot be stopped now: it ends later, when it is idle')
+
+
+def number(title, value, least, most):
+    if not re.fullmatch(r'[0-9]{1,5}', str(value)) or not least <= int(value) <= most:
+        raise Refused(f'{title}: expected a number from {least} to {most}')
+    return int(value)
+
+
+def number_field(name, title, least, most, usual):
+    return (
+        f'<label for="{name}">{title}</label><input class="form-control mb-2" type="number" name="{name}" id="{name}"'
+        f' min="{least}" max="{most}" value="{usual}" required>'
+    )
+
+
+def choice_field(name, title, choices):
+    options = ''.join(f'<option value="{value}">{text}</option>' for value, text in choices.items())
+    return f'<label for="{name}">{title}</label><select class="form-select mb-2" name="{name}" id="{name}">{options}</select>'
 
 
 async def answers(host, port):

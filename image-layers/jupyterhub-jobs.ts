@@ -21,7 +21,7 @@ HUB = 'clusteros-jupyterhub'
 JOB = 'jupyter-notebook'
 PAM = 'clusteros-notebooks'
 ACCOUNTS = range(20000, 60000)
-SCRIPT = '#!/bin/sh\nexec /usr/lib/clusteros/notebooks/notebook\n'
+SCRIPT = '#!/bin/sh\nexec /usr/lib/clusteros/notebooks/notebook /usr/lib/clusteros/jupyterhub/bin/python\n'
 
 
 def account(name):
@@ -63,7 +63,7 @@ def stop(user):
     return {'done': True} if ended.returncode == 0 else {'error': ended.stderr[-300:]}
 
 
-def start(user, environment, cores, memory, hours, partition):
+def start(user, environment, cores, memory, hours, partition, gpus):
     # It may have been disabled since its login.
     try:
         pamela.check_account(user.pw_name, service=PAM)
@@ -73,6 +73,7 @@ def start(user, environment, cores, memory, hours, partition):
     stop(user)
     environment = {name: str(value) for name, value in environment.items() if re.match('(JUPYTERHUB|JPY|MEM|CPU)_', name)}
     options = [f'--cpus-per-task={int(cores)}', f'--mem={int(memory)}G', f'--time={int(hours)}:00:00', f'--partition={partition}']
+    options += [f'--gpus={int(gpus)}'] if gpus else []
     submitted = as_user(
         user, ['sbatch', f'--job-name={JOB}', '--nodes=1', '--ntasks=1', '--chdir=/', '--output=/dev/null', '--no-requeue', *options],
         environment, SCRIPT,
@@ -107,9 +108,9 @@ main()
 `;
 
 export const NOTEBOOK = String.raw`#!/bin/sh
-# The notebook of an account, as its job.
+# notebook PYTHON: the notebook of an account, as its job or its pod.
 set -eu
-python=/usr/lib/clusteros/jupyterhub/bin/python
+python=$1
 if [ ! -w "$HOME" ]; then
   $python -I -c '
 import socket

@@ -1,6 +1,7 @@
 import { HUB_CONFIG, SPAWNER } from './jupyterhub-hub.ts';
 import { NOTEBOOK, NOTEBOOK_HELPER } from './jupyterhub-jobs.ts';
 import { LOGIN_PAGE, LOGINS } from './jupyterhub-logins.ts';
+import { PODS } from './jupyterhub-pods.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
 
@@ -28,6 +29,7 @@ StartLimitIntervalSec=0
 [Service]
 User=clusteros-jupyterhub
 EnvironmentFile=/run/clusteros/units/role-jupyterhub.env
+Environment=KUBECONFIG=/run/clusteros/jupyterhub/kubeconfig
 # systemd hands it over with all that is in it, also what came from another node and is root's.
 StateDirectory=clusteros/jupyterhub
 StateDirectoryMode=0700
@@ -111,6 +113,7 @@ account required pam_unix.so
     { path: `${PROGRAMS}/clusteros_logins.py`, mode: 0o644, text: LOGINS },
     { path: `${PROGRAMS}/pages/login.html`, mode: 0o644, text: LOGIN_PAGE },
     { path: `${PROGRAMS}/clusteros_notebooks.py`, mode: 0o644, text: SPAWNER },
+    { path: `${PROGRAMS}/clusteros_pods.py`, mode: 0o644, text: PODS },
     { path: `${PROGRAMS}/notebook_helper.py`, mode: 0o644, text: NOTEBOOK_HELPER },
     { path: `${PROGRAMS}/notebook`, mode: 0o755, text: NOTEBOOK },
   ],

@@ -63,6 +63,11 @@ export const workloadsSchema = z.strictObject({
       memory: most(4096, 8).describe('memory that a notebook may have, in GiB'),
       hours: most(8760, 24).describe('hours after which a notebook ends at the latest'),
       idle: most(10_080, 120).describe('minutes without use after which a notebook ends'),
+      images: z
+        .array(z.string().regex(/^[a-z0-9][\w./:@-]{0,254}$/, 'expected the name of a container image'))
+        .max(50)
+        .default([])
+        .describe('container images in which a notebook may run as a pod of Kubernetes'),
     })
     .prefault({}),
   'slurm-node': z.strictObject({ ...place }).prefault({}),

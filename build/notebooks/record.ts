@@ -11,7 +11,7 @@ import { describeError, exitCodeOf } from '../errors.ts';
 import { files, run } from '../host.ts';
 import { PYTHONS, type PythonPackage } from './packages.ts';
 
-const WANTED = ['jupyterhub==5.*', 'jupyterlab==4.*'];
+const WANTED = ['jupyterhub==5.*', 'jupyterlab==4.*', 'jupyterhub-kubespawner==7.*'];
 /** Of Python's packages for Linux on amd64 those that all bases can run. */
 const PLATFORMS = ['manylinux2014_x86_64', 'manylinux_2_17_x86_64', 'manylinux_2_28_x86_64'];
 

@@ -17,7 +17,7 @@ interface HubInputs {
 
 /** JSON, which jupyterhub_config.py reads. */
 export function renderHubSettings({ address, stateFolder, selfArgv, settings }: HubInputs): string {
-  const { cores, memory, hours, idle } = settings;
+  const { cores, memory, hours, idle, images } = settings;
   const document = {
     address,
     port: JUPYTER.port,
@@ -26,6 +26,7 @@ export function renderHubSettings({ address, stateFolder, selfArgv, settings }: 
     // What follows are options of the proxy, which JupyterHub adds.
     proxy: [...selfArgv, 'notebook-proxy', '--'],
     limits: { cores, memory, hours },
+    images,
     idleSeconds: idle * 60,
   };
   return `${JSON.stringify(document, undefined, 2)}\n`;

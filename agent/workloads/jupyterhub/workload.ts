@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { clock, files, web } from '../../host.ts';
+import { createAccess, HUB_ACCESS } from '../k3s/access.ts';
 import { CONTROLLER } from '../slurm/node.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { HUB_PORT, JUPYTER, renderHubSettings } from './config.ts';
@@ -23,7 +24,7 @@ export function createJupyterhub(): Role {
     program: PYTHON,
     ports: () => [
       { port: JUPYTER.port, protocol: 'tcp', audience: 'mesh', summary: 'notebooks (JupyterHub)' },
-      { port: HUB_PORT, protocol: 'tcp', audience: 'mesh', summary: 'API of JupyterHub, for notebooks' },
+      { port: HUB_PORT, protocol: 'tcp', audience: 'mesh', summary: 'API of JupyterHub, for notebooks', forPods: true },
     ],
     serviceAddress: JUPYTER.address,
     hostName: 'jupyter',
@@ -49,10 +50,14 @@ export function createJupyterhub(): Role {
       },
     ],
     async tend(context, signal) {
+      const keepAccess = createAccess(clock.monotonicMs, HUB_ACCESS);
+      const kubeconfig = path.join(context.paths.run, ROLE, 'kubeconfig');
       while (!signal.aborted) {
         const hasQueue = context.view.get('registry')?.holders.some(({ role }) => role === CONTROLLER);
         found = hasQueue === false ? [NO_QUEUE] : [];
         await context.report({ summary: hasQueue ? 'takes logins' : 'waits for SLURM' });
+        const settings = context.view.get('facts')?.settings.settings;
+        if (settings?.workloads[ROLE].images.length) await keepAccess({ ...context, settings }, { kubeconfig });
         await clock.pause(LOOK_MS, signal);
       }
     },

@@ -11,6 +11,9 @@ import { ADMIN_GRANT, userGrant } from './grants.ts';
 /** Kind of the question by which a node that is no server gets access to the API. */
 export const ACCESS = 'kubernetes-access';
 
+/** The same for JupyterHub, with fewer rights. */
+export const HUB_ACCESS = 'kubernetes-hub';
+
 /** Kind of the question for the access of a person, and its body. */
 export const USER_ACCESS = 'kubernetes-user';
 export const personSchema = z.object({ name: accountName, id: z.int().positive() });
@@ -27,12 +30,12 @@ type Access = z.infer<typeof accessSchema>;
 const LIMIT = 64 * 1024;
 
 /** Keeps the file by which root and its group use `kubectl` on a node that is no server; servers have one of their own. */
-export function createAccess(nowMs = clock.monotonicMs) {
+export function createAccess(nowMs = clock.monotonicMs, kind = ACCESS) {
   let renewMs = Number.NEGATIVE_INFINITY;
-  return async (context: NodeContext, { kubeconfig }: Places): Promise<void> => {
+  return async (context: Pick<NodeContext, 'ask' | 'view' | 'settings'>, { kubeconfig }: Pick<Places, 'kubeconfig'>): Promise<void> => {
     // It goes with the pods when this node has to stop them.
     if (nowMs() < renewMs && (await files.look(kubeconfig)) !== undefined) return;
-    const access = await askServers(context, ACCESS, accessSchema);
+    const access = await askServers(context, kind, accessSchema);
     if (access === undefined) return;
     await files.writeVolatile(kubeconfig, kubeconfigText(apiUrl(context.settings), access), 0o640);
     renewMs = nowMs() + (ADMIN_GRANT.seconds * 1_000) / 2;

@@ -101,6 +101,45 @@ export function userGrant({
   };
 }
 
+const HUB = { name: 'clusteros-notebooks', namespace: ADMIN.namespace };
+
+/**
+ * For JupyterHub: pods in one namespace, which are not root, and get nothing of a node but the home directories and the
+ * helper that creates them. See image-layers/jupyterhub-pods.ts.
+ */
+export const HUB_GRANT: Grant = {
+  holder: HUB,
+  seconds: ADMIN_GRANT.seconds,
+  objects: [
+    [
+      '/api/v1/namespaces',
+      { metadata: { name: HUB.name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
+    ],
+    serviceAccount(HUB),
+    [
+      `/apis/${RBAC}/v1/clusterroles`,
+      { metadata: { name: HUB.name }, rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['create', 'get', 'delete'] }] },
+    ],
+    [`/apis/${RBAC}/v1/namespaces/${HUB.name}/rolebindings`, binding('RoleBinding', HUB.name, HUB)],
+    ...hubVolume('homes', { path: '/home', type: 'Directory' }),
+    ...hubVolume('helper', { path: '/run/clusteros-notebooks.sock', type: 'Socket' }),
+  ],
+};
+
+/** Volume and claim name each other, so that no other namespace can take it. The size is required, and means nothing. */
+function hubVolume(name: string, hostPath: object): Grant['objects'] {
+  const [volumeName, size] = [`${HUB.name}-${name}`, { storage: '1Gi' }];
+  const both = { accessModes: ['ReadWriteMany'], storageClassName: '' };
+  const claimRef = { namespace: HUB.name, name };
+  return [
+    ['/api/v1/persistentvolumes', { metadata: { name: volumeName }, spec: { ...both, capacity: size, hostPath, claimRef } }],
+    [
+      `/api/v1/namespaces/${HUB.name}/persistentvolumeclaims`,
+      { metadata: { name }, spec: { ...both, volumeName, resources: { requests: size } } },
+    ],
+  ];
+}
+
 function serviceAccount(holder: Grant['holder'], labels = {}): Grant['objects'][number] {
   return [SERVICE_ACCOUNTS, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...holder, labels } }];
 }

@@ -3,9 +3,9 @@ import { ownCardOf } from '../../discovery/own-card.ts';
 import { expected } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
-import { ACCESS, personSchema, USER_ACCESS } from './access.ts';
+import { ACCESS, HUB_ACCESS, personSchema, USER_ACCESS } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
-import { ADMIN_GRANT, userGrant } from './grants.ts';
+import { ADMIN_GRANT, HUB_GRANT, userGrant } from './grants.ts';
 import { createKube, type Kube } from './kube.ts';
 import { answerLeaving, LEAVE, RETURN, SHUTDOWN } from './leaving.ts';
 import {
@@ -163,6 +163,7 @@ function apiAnswers(kubeNow: () => Kube | undefined, self: () => string): NodeWo
   ]);
   return {
     [ACCESS]: answer((kube) => kube.grant(ADMIN_GRANT)),
+    [HUB_ACCESS]: answer((kube) => kube.grant(HUB_GRANT)),
     [USER_ACCESS]: answer((kube, _, body) => kube.grant(userGrant(personSchema.parse(body)))),
     ...Object.fromEntries(moves),
   };
