@@ -72,3 +72,16 @@ test('a node writes the accounts, and ends what closed accounts run', async (t) 
   await forgetAccounts(paths);
   assert.equal(existsSync(path.join(paths.userdb, 'anna.user')), false);
 });
+
+test('an account with the id of a local user is left out, and ends nothing of that user', async (t) => {
+  const { put, paths } = makeSandbox(t);
+  put('state/identity.json', '{}');
+  const systemAccounts = [put('etc/passwd', 'local:x:20001:20001::/:/bin/sh\n')];
+  const sessions = { list: async () => [20_001], end: () => assert.fail('it is the local user') };
+  const { controller } = createAccounts({ ...paths, systemAccounts }, sessions);
+  const known = { accounts: ACCOUNTS, settings: { settings: DEFAULT_SETTINGS } };
+  const view = { get: () => known as never, nudge: () => {} };
+  const { conditions } = await controller.reconcile(view, AbortSignal.timeout(30_000));
+  assert.match(conditions?.[0]?.summary ?? '', /ben of the cluster is not on this node/);
+  assert.equal(existsSync(path.join(paths.userdb, 'ben.user')), false);
+});

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { changedLabels } from '../config/labels.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
-import { changedLabels } from '../config/labels.ts';
 import { clock, files, smallFiles } from '../host.ts';
 import type { Paths } from '../paths.ts';
 import type { Accounts } from '../registry/registry.ts';
@@ -9,7 +9,7 @@ import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
 import { systemNames } from './names.ts';
 import type { Sessions } from './sessions.ts';
-import { planRecords, recordsOf, withLoginNode } from './userdb.ts';
+import { isTaken, planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
 type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts'>;
 
@@ -31,8 +31,16 @@ const LIMIT = 32 * 1024;
 /** Writes the accounts of the cluster for this node's system, and ends the sessions of those that are closed. */
 export function createAccounts(paths: AccountPaths, sessions: Sessions): AccountsPart {
   let lookMs = 0;
+  let system: ReadonlySet<string> = new Set();
+  const running = async () => (await sessions.list()).filter((id) => !system.has(String(id)));
   let applied:
-    | { accounts: Accounts; isShared: boolean; isLogin: boolean; atMs: number; conditions: readonly FoundCondition[] }
+    | {
+        accounts: Accounts;
+        isShared: boolean;
+        isLogin: boolean;
+        atMs: number;
+        conditions: readonly FoundCondition[];
+      }
     | undefined;
 
   const apply = async (accounts: Accounts, isShared: boolean, isLogin: boolean): Promise<void> => {
@@ -41,13 +49,13 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
       await files.removeLeftovers(paths.userdb);
     }
     if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
-    const system = await systemNames(paths.systemAccounts);
+    system = await systemNames(paths.systemAccounts);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
     const records = recordsOf(accounts, system, isShared);
     const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
-    const hidden = [...accounts.users, ...accounts.groups].map(({ name }) => name);
-    const conditions = hidden.filter((name) => system.has(name)).map(taken);
+    const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));
+    const conditions = hidden.map(({ name }) => taken(name));
     applied = { accounts, isShared, isLogin, atMs: clock.monotonicMs(), conditions };
   };
 
@@ -65,12 +73,15 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
         const isLogin = 'login' in changedLabels(settings.labels, changes);
         const isDue = clock.monotonicMs() - (applied?.atMs ?? 0) >= VERIFY_MS;
         const isNew =
-          isDue || applied?.isShared !== isShared || applied.isLogin !== isLogin || !isDeepStrictEqual(applied.accounts, accounts);
+          isDue ||
+          applied?.isShared !== isShared ||
+          applied.isLogin !== isLogin ||
+          !isDeepStrictEqual(applied.accounts, accounts);
         if (isNew) await apply(accounts, isShared, isLogin);
         if (isNew || clock.monotonicMs() >= lookMs) {
           const enabled = new Set(enabledIds(accounts));
           // Beyond the ids that were given, a user may be one of this node alone.
-          const closed = (await sessions.list()).filter((id) => id < accounts.nextId && !enabled.has(id));
+          const closed = (await running()).filter((id) => id < accounts.nextId && !enabled.has(id));
           await Promise.all(closed.map(sessions.end));
           lookMs = clock.monotonicMs() + (isNew || closed.length > 0 ? SOON_MS : LOOK_MS);
         }
@@ -80,7 +91,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
     },
     async isOpen(id) {
       if (applied === undefined || enabledIds(applied.accounts).includes(id)) return true;
-      return (await sessions.list()).includes(id);
+      return (await running()).includes(id);
     },
   };
 }
@@ -97,7 +108,7 @@ function taken(name: string): FoundCondition {
     code: 'account.reserved',
     state: 'misconfigured',
     summary: `the account or group ${name} of the cluster is not on this node`,
-    evidence: 'the system of this node has a user or group with that name',
-    endedBy: `rename that one, or remove the account: node-agent user remove ${name}`,
+    evidence: 'the system of this node has a user or group with that name or id',
+    endedBy: `change that one, or remove the account: node-agent user remove ${name}`,
   };
 }

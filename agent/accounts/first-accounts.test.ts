@@ -37,7 +37,7 @@ function station(t: TestContext) {
   const change = createAccountOrders({
     ...{ etcd, systemAccounts },
     isShared: () => false,
-loginPage: () => 'https://lab.local/hub/login',
+    loginPage: () => 'https://lab.local/hub/login',
     logout: async () => [],
     changeJobsOf: async () => 0,
   });

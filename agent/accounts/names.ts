@@ -5,12 +5,12 @@ import { accountName } from '../records/records.ts';
 
 const LIMIT = 1024 * 1024;
 
-/** Names of the users and groups that the system itself has. @param tables passwd(5) and group(5) */
+/** Names and ids of the users and groups that the system itself has. @param tables passwd(5) and group(5) */
 export async function systemNames(tables: readonly string[]): Promise<ReadonlySet<string>> {
   const names = new Set<string>();
   for (const table of tables) {
     const text = (await files.readLimited(table, LIMIT))?.bytes.toString('latin1') ?? '';
-    for (const [, name = ''] of text.matchAll(/^([^:\n]+):/gm)) names.add(name);
+    for (const [, name = '', id = ''] of text.matchAll(/^([^:\n]+):[^:\n]*:(\d*)/gm)) names.add(name).add(id);
   }
   return names;
 }
@@ -48,9 +48,9 @@ export function unknownAccount(name: string): AgentError {
 
 export function disabledAccount(name: string): AgentError {
   return new AgentError({
-      code: 'account.disabled',
-      exit: 'refused',
-      message: `the account ${name} is disabled`,
-      fix: `node-agent user enable ${name}`,
-    });
+    code: 'account.disabled',
+    exit: 'refused',
+    message: `the account ${name} is disabled`,
+    fix: `node-agent user enable ${name}`,
+  });
 }

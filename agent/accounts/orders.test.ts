@@ -25,7 +25,7 @@ function station(t: TestContext, silent: readonly string[] = []) {
       put('etc/passwd', 'root:x:0:0::/root:/bin/bash\nada:x:1000:1000::/home/ada:/bin/bash\n'),
     ],
     isShared: () => false,
-loginPage: () => 'https://lab.local/hub/login',
+    loginPage: () => 'https://lab.local/hub/login',
     logout: async (id) => {
       loggedOut.push(id);
       return silent;
@@ -150,4 +150,18 @@ test('a password becomes a yescrypt hash with a salt of its own', async () => {
   assert.notEqual(one, other);
   await assert.rejects(hashPassword(''), { code: 'account.password' });
   await assert.rejects(hashPassword('x'.repeat(600)), { code: 'account.password' });
+});
+
+test('the cluster keeps only the digest of a login link, and none of a disabled account', async (t) => {
+  const { add, change, accounts } = station(t);
+  const link = () => change({ act: 'login-link', name: 'anna', hours: 2 });
+  await assert.rejects(link(), { code: 'account.unknown' });
+  await add('anna');
+  const { done } = await link();
+  assert.match(done, /^https:\/\/lab\.local\/hub\/login#anna:clusteros-link-[0-9a-f]{32}$/);
+  assert.ok(!JSON.stringify(await accounts()).includes(done.slice(-32)));
+  assert.ok(Math.abs(((await accounts()).users[0]?.link?.until ?? 0) - Date.now() / 1_000 - 7_200) < 60);
+  await change({ act: 'disable', name: 'anna' });
+  assert.equal((await accounts()).users[0]?.link, undefined);
+  await assert.rejects(link(), { code: 'account.disabled' });
 });

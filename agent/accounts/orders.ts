@@ -135,7 +135,11 @@ async function groupId(store: AccountStore, name: string): Promise<number> {
   });
 }
 
-async function loginLink(store: AccountStore, { name, hours }: WishTo<'login-link'>, page: string): Promise<Done> {
+async function loginLink(
+  store: AccountStore,
+  { name, hours }: WishTo<'login-link'>,
+  page: string,
+): Promise<Done> {
   const { secret, digest } = newLinkSecret();
   const until = Math.floor(clock.wallClock().getTime() / 1_000) + hours * 3_600;
   await store.edit(name, (record) => {

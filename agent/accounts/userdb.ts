@@ -15,7 +15,7 @@ const SERVICE = 'org.clusteros.node-agent';
 const [READABLE, SECRET] = [0o644, 0o600];
 
 /**
- * @param system names that the system uses itself: those accounts are left out
+ * @param system names and ids that the system uses itself: those accounts are left out
  * @param isShared whether the home directories are those of all nodes
  */
 export function recordsOf(
@@ -23,17 +23,22 @@ export function recordsOf(
   system: ReadonlySet<string>,
   isShared: boolean,
 ): Records {
-  const shown = groups.filter(({ name }) => !system.has(name));
+  const shown = groups.filter((it) => !isTaken(it, system));
   const names = new Map([...SYSTEM_GROUPS, ...shown].map(({ id, name }) => [id, name]));
   const files = new Map<string, SmallFile>();
   for (const { name, id } of shown) addGroup(files, name, id);
-  for (const user of users.filter(({ name }) => !system.has(name))) {
+  for (const user of users.filter((it) => !isTaken(it, system))) {
     addGroup(files, user.name, user.id);
     addUser(files, user, isShared);
     for (const group of user.groups.flatMap((id) => names.get(id) ?? []))
       files.set(`${user.name}:${group}.membership`, record({}));
   }
   return files;
+}
+
+/** With the id of a user of the system, an account would own the files of that user. */
+export function isTaken({ name, id }: Pick<Account, 'name' | 'id'>, system: ReadonlySet<string>): boolean {
+  return system.has(name) || system.has(String(id));
 }
 
 /** On a node with the label `login`, for the layer `job_logins`. */
