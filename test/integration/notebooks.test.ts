@@ -1,104 +1,150 @@
-// needs: images, cpu 1, memory 4 GiB
-/** Notebooks, in containers of an image with the layer `jupyterhub`, as a browser on the LAN uses them. */
+// needs: images, cpu 1.5, memory 5 GiB
+/** The course of docs/people.md, in containers, with a real browser on their LAN. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { holderOf } from '../cluster/leadership.ts';
 import type { Machine } from '../cluster/machines.ts';
-import { slurmCluster } from '../cluster/slurm/cluster.ts';
+import {
+  type Browser,
+  openBrowser,
+  picture,
+  runAfterLosing,
+  runCell,
+  signIn,
+  startNotebook,
+  WITHOUT_BROWSER,
+} from '../cluster/notebooks/browser.ts';
+import { type Classroom, classroom, SOON, user } from '../cluster/notebooks/classroom.ts';
 import { told } from '../cluster/transcript.ts';
-import { eventually, eventuallyHolds } from '../cluster/waits.ts';
+import { eventually } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
-import { buildWithCli, ROOT } from '../images.ts';
+import { ROOT } from '../images.ts';
 
-const ROLE = 'jupyterhub';
-const DEFINITION = `name: cosnotebooks
-layers: { jupyterhub: true }
-node: { expose: { jupyter: 443 } }
-`;
-const BROWSER = readFileSync(path.join(ROOT, 'test/cluster/notebooks/browser.py'));
+const DEFINITION = {
+  layers: { job_logins: true },
+  environments: { science: path.join(ROOT, 'examples/environments/science.lock') },
+};
+const STUDENTS = 'anna ben cleo dan eva finn gus hana ivo jo'.split(' ');
 const PASSWORD = 'a long one, for anna';
-const SOON = { deadlineMs: 300_000, everyMs: 2_000 };
+const skip = depth('a course with notebooks in a real browser', 10) || WITHOUT_BROWSER;
 
-test('a kernel keeps its variables when the node of the hub loses power', {
-  skip: depth('a notebook as a job, and the hub on another node', 10),
-}, async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'cos-notebooks-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  writeFileSync(path.join(folder, 'cluster.yaml'), DEFINITION);
-  const built = await buildWithCli({
-    output: folder,
-    cwd: folder,
-    args: ['--base', 'debian-13', '--target', 'docker'],
+describe('a course with notebooks', { skip }, () => {
+  let room: Classroom;
+  let browser: Browser;
+  const anyNode = () => room.cluster.machines.find(({ on }) => on) ?? assert.fail();
+  const opens = async (link: string) => {
+    const page = await browser.visit(link);
+    return signIn(page).finally(() => page.close());
+  };
+
+  before(async () => {
+    room = await classroom('cosnotebooks', '10.98', DEFINITION);
+    browser = await openBrowser(room);
+    for (const name of STUDENTS) await user(anyNode(), 'add', name);
   });
-  const { cluster, end } = await slurmCluster('cosnotebooks', '10.98.0.0/16', { built });
-  t.after(end);
-  const { machines } = cluster;
-  await told(t, cluster, async () => {
-    const first = await holderOf(machines, ROLE, SOON.deadlineMs);
-    await first.must(['node-agent', 'user', 'add', 'anna']);
-    await first.must(['node-agent', 'user', 'passwd', 'anna'], { input: `${PASSWORD}\n` });
-    const [client] = machines.filter((machine) => machine !== first);
-    assert.ok(client);
-    await client.writeFile('/tmp/browser.py', BROWSER);
-    await client.writeFile('/tmp/ca.crt', await first.must(['node-agent', 'ca', 'show']));
-    const browse = (door: Machine, ...words: readonly string[]) =>
-      client.exec(
-        [
-          ...['env', 'CA=/tmp/ca.crt', '/usr/lib/clusteros/jupyterhub/bin/python', '/tmp/browser.py'],
-          ...[`https://${door.address}`, '/tmp/session', ...words],
-        ],
-        { timeoutMs: 240_000 },
+  after(async () => {
+    await browser?.end();
+    await room?.end();
+  });
+
+  test('a link logs in once, as its account, until it is replaced or expires', async () => {
+    const replaced = await user(anyNode(), 'login-link', 'ben');
+    const link = await user(anyNode(), 'login-link', 'ben');
+    const expired = await user(anyNode(), 'login-link', 'cleo');
+    assert.equal(await opens(replaced), false);
+    assert.equal(await opens(link.replace('#ben', '#cleo')), false);
+    assert.deepEqual((await Promise.all([opens(link), opens(link)])).sort(), [false, true]);
+    const hub = await holderOf(room.cluster.machines, 'jupyterhub');
+    await hub.must(['sed', '-i', 's/"until":[0-9]*/"until":1/', '/etc/userdb/cleo.login-link']);
+    assert.equal(await opens(expired), false);
+    assert.ok(!(await hub.must(['journalctl', '--output=cat'])).includes(link.slice(-32)));
+  });
+
+  test('the browser of a removed account does not get into the next one of that name', async () => {
+    const page = await browser.visit(await user(anyNode(), 'login-link', 'dan'));
+    assert.ok(await signIn(page));
+    await user(anyNode(), 'remove', 'dan', '--yes');
+    await user(anyNode(), 'add', 'dan');
+    assert.ok(await opens(await user(anyNode(), 'login-link', 'dan')));
+    await page.goto('/hub/home');
+    assert.match(page.url(), /\/hub\/login/);
+    await page.close();
+  });
+
+  test('SSH reaches login nodes, and other nodes only as a part of a job', async () => {
+    const [from, to] = [room.cluster.machine('node1'), room.cluster.machine('node2')];
+    // Containers start none.
+    await to.must(['sh', '-c', 'ssh-keygen -A && mkdir -p /run/sshd && systemd-run /usr/sbin/sshd -D']);
+    await from.must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', '/tmp/key']);
+    for (const name of ['eva', 'finn']) await user(from, 'key', 'add', name, '/tmp/key.pub');
+    await user(from, 'group', 'add', 'sudo', 'finn');
+    const ssh = (name: string) =>
+      from.must([
+        'ssh',
+        '-i',
+        '/tmp/key',
+        '-oStrictHostKeyChecking=accept-new',
+        `${name}@node2`,
+        'cat /proc/self/cgroup',
+      ]);
+    const limit = { ...SOON, deadlineMs: 60_000 };
+    await eventually('an administrator gets in', () => ssh('finn'), limit);
+    await assert.rejects(ssh('eva'), /no active jobs/);
+    await from.must(['runuser', '-u', 'eva', '--', 'sbatch', '-wnode2', '-D/tmp', '--wrap=sleep 600']);
+    assert.match(await eventually('her job lets her in', () => ssh('eva'), limit), /step_extern/);
+    await from.must(['scancel', '--user=eva']);
+    await eventually('her job has ended', async () => (await nodeOfJob(from, 'eva')) === '', SOON);
+    await assert.rejects(ssh('eva'), /no active jobs/);
+    await from.must(['node-agent', 'label', 'node2', 'login=yes']);
+    await eventually('a login node lets her in', () => ssh('eva'), limit);
+  });
+
+  test('a kernel keeps its variables when the node with hub, queue and address loses power', (t) =>
+    told(t, room.cluster, async () => {
+      await anyNode().must(['node-agent', 'user', 'passwd', 'anna'], { input: `${PASSWORD}\n` });
+      const used = await user(anyNode(), 'login-link', 'gus');
+      const linked = await browser.visit(used);
+      await picture(linked, 'login');
+      assert.ok(await signIn(linked));
+      await linked.close();
+
+      const page = await browser.visit('/');
+      assert.equal(await signIn(page, 'anna', 'wrong'), false);
+      assert.ok(await signIn(page, 'anna', PASSWORD));
+      await picture(page, 'form');
+      await startNotebook(page, 'science');
+      const node = await runCell(
+        page,
+        'import numpy, socket\nx = numpy.arange(7)\nprint(socket.gethostname())',
       );
-    const answers = async (door: Machine, code: string, expected: string) => {
-      const { stdout, stderr } = await browse(door, 'run', code);
-      assert.equal(stdout.trim(), expected, stderr.slice(-500));
-    };
+      assert.equal(node, await nodeOfJob(anyNode(), 'anna'));
 
-    await eventuallyHolds(
-      'a wrong password is refused, and the right one accepted',
-      async () => {
-        const wrong = await browse(client, 'login', 'anna', 'wrong');
-        assert.match(wrong.stderr, /^POST \/hub\/login: 403/);
-        assert.equal((await browse(client, 'login', 'anna', PASSWORD)).code, 0);
-      },
-      SOON,
-    );
-    const started = await browse(client, 'start', '1');
-    assert.equal(started.code, 0, started.stderr.slice(-2000));
-    await answers(client, 'import socket; x = 41; print(socket.gethostname())', await nodeOfJob(client));
-    // The hub and the queue are to be lost, and not the notebook.
-    const node = await nodeOfJob(client);
-    const hub = machines.find((machine) => machine !== client && machine.name !== node);
-    assert.ok(hub);
-    for (const role of ['slurm-controller', ROLE]) {
-      if (hub === (await holderOf(machines, role))) continue;
-      await client.must(['node-agent', 'role', 'move', role, hub.name], { timeoutMs: 150_000 });
-    }
-    await hub.powerCut();
-    const cutMs = performance.now();
-    await eventuallyHolds('the kernel answers', () => answers(client, 'print(x + 1)', '42'), SOON);
-    t.diagnostic(
-      `the kernel answered ${Math.round((performance.now() - cutMs) / 1000)} s after the power cut`,
-    );
-    const next = await holderOf(
-      machines.filter(({ on }) => on),
-      ROLE,
-    );
-    assert.notEqual(next, hub);
-    // SLURM may have moved too, and gives what it ends half a minute.
-    assert.equal(await nodeOfJob(client, '--states=RUNNING'), node);
+      const roles = ['slurm-controller', 'jupyterhub', 'lan-address'];
+      const { printed, seconds } = await runAfterLosing(roles, room, {
+        page,
+        node,
+        code: 'print(2 * x.sum())',
+      });
+      assert.equal(printed, '42');
+      t.diagnostic(`the kernel answered ${seconds} s after the power cut`);
+      await picture(page, 'notebook');
+      assert.equal(await opens(used), false);
+      assert.equal(await nodeOfJob(anyNode(), 'anna', '--states=RUNNING'), node);
 
-    await client.must(['node-agent', 'user', 'disable', 'anna'], { timeoutMs: 150_000 });
-    await eventually('her notebook has ended', async () => (await nodeOfJob(client)) === '', SOON);
-    assert.notEqual((await browse(client, 'start', '1')).code, 0);
-  });
+      await user(anyNode(), 'disable', 'anna');
+      await eventually(
+        'her notebook has ended',
+        async () => (await nodeOfJob(anyNode(), 'anna')) === '',
+        SOON,
+      );
+      await page.goto('/hub/spawn');
+      assert.equal(await signIn(page, 'anna', PASSWORD), false);
+    }));
 });
 
 /** Empty when there is none. */
-async function nodeOfJob(machine: Machine, ...options: readonly string[]): Promise<string> {
-  const argv = ['squeue', '--noheader', '--user=anna', '--format=%N', ...options];
+async function nodeOfJob(machine: Machine, name: string, ...options: readonly string[]): Promise<string> {
+  const argv = ['squeue', '--noheader', `--user=${name}`, '--format=%N', ...options];
   return (await machine.must(argv, { timeoutMs: 60_000 })).trim();
 }

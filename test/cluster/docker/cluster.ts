@@ -28,6 +28,7 @@ interface DockerOptions {
   readonly seed?: Seed;
   /** 10.90.0.0/16 unless given. */
   readonly subnet?: string;
+  readonly runsPods?: boolean;
 }
 
 export interface DockerCluster extends Cluster {
@@ -45,13 +46,13 @@ const CAN: readonly Capability[] = ['partition', 'readdress', 'power'];
  * cut ends every process at one instant, and loses nothing that was written and not yet on the disk.
  */
 export async function createDockerCluster(options: DockerOptions): Promise<DockerCluster> {
-  const { engine, name: clusterName, image, subnet = DEFAULT_SUBNET } = options;
+  const { engine, name: clusterName, image, subnet = DEFAULT_SUBNET, runsPods = false } = options;
   const seeds = await files.makeWorkFolder(tmpdir(), 'cosseeds');
   const machines: DockerMachine[] = [];
   let groups: readonly (readonly Machine[])[] | undefined;
 
   const quick = (seed: string): QuickCluster => {
-    return { name: clusterName, image, nodes: 0, subnet, seed, runsPods: false, environment: {} };
+    return { name: clusterName, image, nodes: 0, subnet, seed, runsPods, environment: {} };
   };
   const enforce = async (machine: DockerMachine) => {
     const together = groups?.find((group) => group.includes(machine)) ?? [machine];
@@ -80,6 +81,7 @@ export async function createDockerCluster(options: DockerOptions): Promise<Docke
       environment: {
         NODE_NAME: name,
         ...(first === undefined ? {} : { NODE_JOIN: first.address }),
+        ...(runsPods ? { NODE_K3S_ENABLED: 'true' } : {}),
         ...wish.environment,
       },
     };

@@ -14,10 +14,15 @@ export const WITHOUT_K3S = REAL_K3S === undefined && 'CLUSTEROS_K3S names no k3s
 
 /** @returns the file of the container image, below the folder */
 export async function buildWithK3s(folder: string): Promise<string> {
+  writeFileSync(path.join(folder, 'cluster.yaml'), JSON.stringify(await k3sDefinition()));
+  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'docker'] })).image;
+}
+
+export async function k3sDefinition() {
   const binary = REAL_K3S ?? '';
   const [images, coredns] = [path.join(binary, '../pause.tar'), path.join(binary, '../coredns.tar')];
   const hasNames = existsSync(coredns);
-  const definition = {
+  return {
     base: 'debian-13',
     layers: { k3s: true },
     images: hasNames ? [coredns] : [],
@@ -28,8 +33,6 @@ export async function buildWithK3s(folder: string): Promise<string> {
     },
     node: { workloads: { 'k3s-server': { components: hasNames ? ['coredns'] : [] } } },
   };
-  writeFileSync(path.join(folder, 'cluster.yaml'), JSON.stringify(definition));
-  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'docker'] })).image;
 }
 
 /** For kubectl: a container that does nothing. */

@@ -14,6 +14,8 @@ const LIMIT_MS = 300_000;
 
 interface SlurmCluster {
   readonly cluster: DockerCluster;
+  /** See `TestEngine`. */
+  readonly beside: readonly string[];
   /** Nothing is left of it. */
   end(): Promise<void>;
 }
@@ -35,7 +37,7 @@ export async function slurmCluster(
     consensus: { expect: NODES },
     ...(extra.length === 0 ? {} : { workloads: { 'slurm-controller': { extra } } }),
   };
-  const { cluster, end } = await containers({ name, subnet, settings, machines: NODES, built });
+  const { cluster, beside, end } = await containers({ name, subnet, settings, machines: NODES, built });
   try {
     await preparePeople(cluster.machines);
     // Nodes run jobs before all voters are there, without whom the first loss of a machine ends the quorum.
@@ -45,7 +47,7 @@ export async function slurmCluster(
     await end();
     throw error;
   }
-  return { cluster, end };
+  return { cluster, beside, end };
 }
 
 interface Containers {
@@ -55,6 +57,7 @@ interface Containers {
   readonly settings: object;
   readonly machines: number;
   readonly built?: SlurmOptions['built'];
+  readonly runsPods?: boolean;
 }
 
 /** Containers of the image with one cluster key, as soon as they are started. */
@@ -64,6 +67,7 @@ export async function containers({
   settings,
   machines,
   built,
+  runsPods = false,
 }: Containers): Promise<SlurmCluster> {
   const { image: file } = built ?? (await testImage('debian-13', 'docker'));
   const engine = await testEngine();
@@ -72,19 +76,27 @@ export async function containers({
     const image = await findImage(docker, { named: file, output: '', say: () => {} });
     // JSON is YAML.
     const seed = { key: newKey(), nodeYaml: JSON.stringify(settings) };
-    const cluster = await createDockerCluster({ engine: docker, name, image, machines, seed, subnet });
+    const cluster = await createDockerCluster({
+      engine: docker,
+      name,
+      image,
+      machines,
+      seed,
+      subnet,
+      runsPods,
+    });
     const end = async () => {
       await cluster.dispose();
       await engine.end();
     };
-    return { cluster, end };
+    return { cluster, beside: engine.beside, end };
   } catch (error) {
     await engine.end();
     throw error;
   }
 }
 
-async function allIdle({ machines }: DockerCluster): Promise<void> {
+export async function allIdle({ machines }: DockerCluster): Promise<void> {
   await eventually(
     `${NODES} nodes wait for jobs`,
     async () => {

@@ -5,10 +5,11 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { AccountsView } from '../../../agent/accounts/view.ts';
 import { SSH_KEY } from '../../../agent/testing/ssh-key.ts';
-import { formCluster, newKey } from '../../cluster/forming.ts';
+import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';
-import { eventually } from '../../cluster/waits.ts';
+import { eventually, eventuallyHolds } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const SOON = { deadlineMs: 60_000, everyMs: 100 };
 /** Debian's package libnss-systemd adds itself there. */
@@ -63,6 +64,61 @@ test('an account is the same on every node, also on one that was off', async (t)
       assert.match(await machine.readText('/run/userdb/anna.user'), /"locked":true/);
       assert.doesNotMatch(await machine.readText('/run/userdb/anna.user-privileged'), /ssh-ed25519|\$y\$/);
     }
+  });
+});
+
+test('fifty accounts that change while each node dies are the same everywhere in the end', {
+  skip: depth('fifty accounts while nodes die', 3),
+}, async (t) => {
+  const seed = { key: newKey(), nodeYaml: 'consensus: { expect: 3 }\n' };
+  await withCluster(t, { hosts: 3, seed }, async ({ machines }) => {
+    await formCluster(machines);
+    let turn = 0;
+    /** On the next node, until one confirms it. @param done says that an attempt without an answer had its effect */
+    const order = (words: readonly string[], done?: RegExp) => {
+      let attempts = 0;
+      const attempt = async () => {
+        const machine = machines[turn++ % machines.length];
+        if (!machine?.on) return false;
+        attempts += 1;
+        const { code, stderr } = await machine.exec(['node-agent', 'user', ...words], { timeoutMs: 60_000 });
+        return code === 0 || (attempts > 1 && done?.test(stderr)) || assert.fail(stderr);
+      };
+      return eventually(words.join(' '), attempt, { ...SOON, deadlineMs: 180_000 });
+    };
+    await order(['group', 'add', 'students']);
+    const fates = ['stays', 'joins', 'joins', 'disabled', 'removed'];
+    const people = Array.from({ length: 50 }, (_, index) => `${fates[index % fates.length]}${index}`);
+
+    for (const [round, victim] of machines.entries()) {
+      const left = people.filter((_, index) => index % machines.length === round);
+      const work = async () => {
+        for (let name = left.pop(); name !== undefined; name = left.pop()) {
+          if (left.length === 10) await victim.powerCut();
+          await order(['add', name], /already/);
+          if (name.startsWith('joins')) await order(['group', 'add', 'students', name]);
+          if (name.startsWith('disabled')) await order(['disable', name]);
+          if (name.startsWith('removed')) await order(['remove', name, '--yes'], /no account/);
+        }
+      };
+      await Promise.all([work(), work(), work(), work()]);
+      await victim.powerOn();
+      await settled(machines);
+    }
+
+    const agree = async () => {
+      const all = await Promise.all(
+        machines.map((it) => it.must(['sh', '-c', 'cd /run/userdb && grep . *'])),
+      );
+      assert.equal(new Set(all).size, 1);
+      const found = (form: RegExp) => [...(all[0] ?? '').matchAll(form)].map(([, word]) => word).sort();
+      const named = (form: RegExp) => people.filter((name) => form.test(name)).sort();
+      assert.deepEqual(found(/^([a-z]\w+)\.user:/gm), named(/^(?!removed)/));
+      assert.deepEqual(found(/^([a-z]\w+)\.user:.*"locked"/gm), named(/^disabled/));
+      assert.deepEqual(found(/^(\w+):students\.membership/gm), named(/^joins/));
+      assert.equal(new Set(found(/"uid":(\d+)/g)).size, 40);
+    };
+    await eventuallyHolds('every node has all that was confirmed', agree, { ...SOON, deadlineMs: 5_000 });
   });
 });
 

@@ -2,12 +2,14 @@
 /** The door on the LAN: every node is one, so the death of a node closes none of the others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formCluster, newKey } from '../../cluster/forming.ts';
+import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { holderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { portStates } from '../../cluster/ports.ts';
 import { eventually } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
+import { ROOT } from '../../images.ts';
 
 const NODE_YAML = 'consensus: { expect: 3 }\nexpose: { page: 443 }\n';
 const CA = '/tmp/clusteros.crt';
@@ -36,6 +38,74 @@ test('the page is reached through every node, also after its holder lost power',
     await eventually('the other door leads to the next holder', () => pageThrough(client, other), SOON);
     const answered = sinceCut();
     t.diagnostic(`after the power cut: next holder ${await taken}, page ${answered}`);
+  });
+});
+
+const SHARED = '10.99.200.1';
+const ASK_NAME = `const mdns = require(process.argv[1])({ interface: process.argv[2], bind: '0.0.0.0' });
+mdns.on('response', ({ answers: [it] }) => it?.type === 'A' && process.stdout.write(it.data, () => process.exit()));
+mdns.query('clusteros.local', 'A');`;
+
+test('a client of the shared address continues within 10 s after the death of any node', {
+  skip: depth('the address of the cluster, while each node dies', 3),
+}, async (t) => {
+  // The aim is that of quiet machines: busy ones would agree on a longer lease.
+  const settings = { consensus: { expect: 3, timers: 'fast' }, expose: { page: 443, address: SHARED } };
+  const seed = { key: newKey(), nodeYaml: JSON.stringify(settings) };
+  await withCluster(t, { hosts: 4, seed }, async ({ machines: [client, ...nodes] }) => {
+    assert.ok(client);
+    await client.must(['ip', 'address', 'add', `${SHARED}/32`, 'dev', 'eth0']);
+    await formCluster(nodes);
+    const statuses = async () => JSON.stringify(await Promise.all(nodes.map((it) => it.agentStatus())));
+    const having = async () => {
+      const shown = nodes
+        .filter(({ on }) => on)
+        .map((it) => it.must(['ip', 'address', 'show', 'to', SHARED]));
+      return (await Promise.all(shown)).filter(Boolean).length;
+    };
+    await eventually(
+      'an address in use is refused',
+      async () => /the machine \S+ has it/.test(await statuses()),
+      SOON,
+    );
+    assert.equal(await having(), 0);
+    await client.must(['ip', 'address', 'delete', `${SHARED}/32`, 'dev', 'eth0']);
+
+    await client.writeFile(CA, await (await holderOf(nodes)).must(['node-agent', 'ca', 'show']));
+    const curl = [
+      'curl',
+      '-fsS',
+      '--connect-timeout',
+      '0.5',
+      '-m',
+      '2',
+      '--cacert',
+      CA,
+      `https://${SHARED}/`,
+    ];
+    const answers = () => eventually('the address answers', () => client.must(curl), SOON);
+    await answers();
+    const library = `${ROOT}/node_modules/multicast-dns`;
+    assert.equal(await client.must([process.execPath, '-e', ASK_NAME, library, client.address]), SHARED);
+
+    for (const node of nodes) {
+      for (const role of ['lan-address', 'page']) {
+        const move = async () =>
+          (await holderOf(nodes, role)) === node ||
+          node.must(['node-agent', 'role', 'move', role, node.name]);
+        await eventually(`${node.name} holds ${role}`, move, SOON);
+      }
+      await answers();
+      assert.equal(await having(), 1);
+      await node.powerCut();
+      const cutMs = performance.now();
+      await answers();
+      const tookMs = Math.round(performance.now() - cutMs);
+      t.diagnostic(`without ${node.name}, which had address and page: ${tookMs} ms`);
+      assert.ok(tookMs <= 10_000, `${tookMs} ms`);
+      await node.powerOn();
+      await settled(nodes);
+    }
   });
 });
 
