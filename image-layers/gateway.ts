@@ -54,7 +54,8 @@ RestartSec=500ms
 TimeoutStopSec=2
 
 ${SANDBOX}
-SystemCallFilter=capset
+# It drops rights that it never had, and exits if it cannot.
+SystemCallFilter=capset setuid
 AmbientCapabilities=CAP_NET_RAW
 CapabilityBoundingSet=CAP_NET_RAW
 PrivateDevices=yes

@@ -39,6 +39,8 @@ ExecStart=${JUPYTERHUB_FOLDER}/bin/python $ARGUMENTS
 Restart=no
 KillMode=mixed
 TimeoutStopSec=5
+# As much as the agent has: a role that starves goes from node to node.
+CPUWeight=500
 
 # Its proxy compiles JavaScript. What needs more rights than this is in notebook_helper.py.
 ${SANDBOX.replace('MemoryDenyWriteExecute=yes\n', '')}

@@ -145,7 +145,7 @@ test('every path is absolute and normalized, and written once per target', () =>
   for (const name of TARGETS) {
     const layers = layersFor(
       name,
-      { slurm: true, accounting: true, mpi: true, k3s: true, home: true, jupyterhub: true },
+      { slurm: true, accounting: true, mpi: true, k3s: true, home: true, jupyterhub: true, job_logins: true },
       'debian-13',
     );
     const written = layers.flatMap((layer) => [...layer.files, ...layer.links]).map((entry) => entry.path);

@@ -65,5 +65,7 @@ export function lanHost(settings: {
   readonly expose: Expose;
 }): LanHost | undefined {
   const { expose } = settings;
-  return exposedPorts(expose).length === 0 ? undefined : { name: lanDomain(settings), address: expose.address };
+  return exposedPorts(expose).length === 0
+    ? undefined
+    : { name: lanDomain(settings), address: expose.address };
 }

@@ -115,7 +115,8 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
       const asked = (questions ?? []).slice(0, RECORDS);
       if (asked.some(({ name }) => isService(name, service))) options.onQuery();
       const host = options.host?.();
-      if (host !== undefined && asked.some((question) => asksFor(question, host.name))) answerHost(host.name, host.address);
+      if (host !== undefined && asked.some((question) => asksFor(question, host.name)))
+        answerHost(host.name, host.address);
     });
     speaker.on('response', ({ answers, additionals }, from) => {
       if (state !== 'open') return;
@@ -129,9 +130,7 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
     const answerHost = (name: string, address: string) => {
       if (monotonicMs() - answeredMs < HOST_PAUSE_MS) return;
       answeredMs = monotonicMs();
-      void send((done) =>
-        speaker.respond([{ name, type: 'A', ttl: HOST_TTL_SECONDS, data: address }], done),
-      );
+      void send((done) => speaker.respond([{ name, type: 'A', ttl: HOST_TTL_SECONDS, data: address }], done));
     };
     const send = (act: (done: (error: Error | null) => void) => void): Promise<string | undefined> =>
       new Promise((done) => {

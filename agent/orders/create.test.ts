@@ -56,7 +56,7 @@ function station(
     accounts: {
       systemAccounts: [],
       isShared: () => false,
-loginPage: () => 'https://lab.local/hub/login',
+      loginPage: () => 'https://lab.local/hub/login',
       logout: async () => [],
       changeJobsOf: async () => 0,
     },

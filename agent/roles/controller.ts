@@ -129,7 +129,9 @@ export function createRoles(deps: RolesDeps): RolesController {
       if (world.may === true && seats !== undefined) await handover.resume(seats, uuid);
       const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
       const results = (seats ?? []).map((seat) =>
-        unset.includes(seat.role.name) ? seat.decide({ ...world, may: UNSET }) : seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
+        unset.includes(seat.role.name)
+          ? seat.decide({ ...world, may: UNSET })
+          : seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
       );
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
@@ -196,7 +198,9 @@ function stateOf(
 /** Names of the roles that the settings do not ask for. */
 function unsetIn(view: View, roles: readonly Role[]): readonly string[] {
   const settings = view.get('facts')?.settings.settings;
-  return roles.filter(({ isWanted }) => isWanted && !(settings && isWanted(settings))).map(({ name }) => name);
+  return roles
+    .filter(({ isWanted }) => isWanted && !(settings && isWanted(settings)))
+    .map(({ name }) => name);
 }
 
 const UNSET: Obstacle = { reason: 'the settings of this node do not ask for it', endedBy: 'other settings' };

@@ -88,7 +88,9 @@ function notebookMistakes(document: unknown): Mistake[] {
   ];
   const isSet = (value: unknown) => typeof value === 'number' || Object.keys(value ?? {}).length > 0;
   return needs
-    .filter(({ path, layer }) => isSet(valueAt(document, path)) && valueAt(document, ['layers', layer]) !== true)
+    .filter(
+      ({ path, layer }) => isSet(valueAt(document, path)) && valueAt(document, ['layers', layer]) !== true,
+    )
     .map(({ path, layer }) => ({ path, text: `expected layers: {${layer}: true} too` }));
 }
 

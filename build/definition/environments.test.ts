@@ -9,7 +9,10 @@ const URL = 'https://conda.anaconda.org/conda-forge/noarch/ipykernel-7.0.0-pyh_0
 
 test('lock files of pip and conda are read as one line for each package', () => {
   assert.deepEqual(parseLock(PIP), { tool: 'pip', lines: [`ipykernel==7.0.0 --hash=sha256:${DIGEST}`] });
-  assert.deepEqual(parseLock(`@EXPLICIT\n${URL}#${DIGEST}\n`), { tool: 'conda', lines: [`${URL}#${DIGEST}`] });
+  assert.deepEqual(parseLock(`@EXPLICIT\n${URL}#${DIGEST}\n`), {
+    tool: 'conda',
+    lines: [`${URL}#${DIGEST}`],
+  });
 });
 
 test('a lock file with anything but packages and digests is refused with its line', () => {
@@ -17,12 +20,19 @@ test('a lock file with anything but packages and digests is refused with its lin
     assert.match(String(parseLock(PIP + line)), /^line 4: expected NAME==VERSION(?!.*secret)/);
   for (const line of [URL, `${URL}#${DIGEST.slice(32)}`, `${URL.replace('noarch', 'osx-64')}#${DIGEST}`])
     assert.match(String(parseLock(`@EXPLICIT\n${line}`)), /^line 2: expected https/);
-  for (const text of ['', PIP.replace('ipykernel', 'numpy')]) assert.match(String(parseLock(text)), /ipykernel/);
+  for (const text of ['', PIP.replace('ipykernel', 'numpy')])
+    assert.match(String(parseLock(text)), /ipykernel/);
 });
 
 test('the example is a lock file, and a missing file is a mistake of its environment', async () => {
   const folder = path.join(import.meta.dirname, '../../examples/environments');
   const { environments, mistakes } = await readEnvironments({ science: 'science.lock', old: 'gone' }, folder);
-  assert.deepEqual(environments.map(({ name }) => name), ['science']);
-  assert.deepEqual(mistakes.map(({ path: at }) => at), [['environments', 'old']]);
+  assert.deepEqual(
+    environments.map(({ name }) => name),
+    ['science'],
+  );
+  assert.deepEqual(
+    mistakes.map(({ path: at }) => at),
+    [['environments', 'old']],
+  );
 });

@@ -56,11 +56,16 @@ export function parseLock(text: string): Omit<LockedEnvironment, 'name'> | strin
   let number = 1;
   // A backslash continues a line.
   for (const written of text.split(/(?<!\\\r?)\n/)) {
-    const line = written.replace(/(^|\s)#.*/g, '').replace(/[\s\\]+/g, ' ').trim();
+    const line = written
+      .replace(/(^|\s)#.*/g, '')
+      .replace(/[\s\\]+/g, ' ')
+      .trim();
     if (form.line.test(line)) lines.push(line);
     // The line is not shown: an address may have a password.
     else if (line !== '' && line !== '@EXPLICIT') return `line ${number}: expected ${form.expected}`;
     number += written.split('\n').length;
   }
-  return lines.some((line) => form.kernel.test(line)) ? { tool, lines } : 'expected the package ipykernel too';
+  return lines.some((line) => form.kernel.test(line))
+    ? { tool, lines }
+    : 'expected the package ipykernel too';
 }

@@ -49,7 +49,10 @@ export async function loadDefinition(file?: string): Promise<Definition> {
   const locks = await readEnvironments(checked.settings.environments, path.dirname(found));
   const mistakes = [
     ...misread,
-    ...[...large.missing, ...locks.mistakes].map((mistake) => ({ ...mistake, place: checked.placeOf(mistake.path) })),
+    ...[...large.missing, ...locks.mistakes].map((mistake) => ({
+      ...mistake,
+      place: checked.placeOf(mistake.path),
+    })),
   ];
   if (mistakes.length > 0) throw invalidDocument(found, mistakes, DEFINITION);
   return {

@@ -15,7 +15,7 @@ const OWN_MIRROR: HostFacts = {
 };
 
 function define(input: object = {}, files: Definition['files'] = []): Definition {
-  return { ...definitionSchema.parse(input), files, origin: 'cluster.yaml' };
+  return { ...definitionSchema.parse(input), files, environments: [], origin: 'cluster.yaml' };
 }
 
 test("the base comes from the flag, else the definition, else the host's family", () => {

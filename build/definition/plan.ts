@@ -1,6 +1,6 @@
-import type { LockedEnvironment } from './environments.ts';
 import type { Layer, LayerFile, LayerLink, LayerUnit } from '../../image-layers/layer.ts';
 import type { BaseProfile } from './bases.ts';
+import type { LockedEnvironment } from './environments.ts';
 
 /** What can be built, in the order in which it is. */
 export const TARGETS = ['qcow2', 'docker', 'usb', 'iso'] as const;

@@ -212,19 +212,28 @@ const definition = {
         .boolean()
         .default(false)
         .describe('JupyterHub: notebooks as jobs of SLURM; the build fetches it from PyPI.'),
-      job_logins: z.boolean().default(false).describe('Accounts may ssh only to nodes with the label login, or with a job of theirs.'),
+      job_logins: z
+        .boolean()
+        .default(false)
+        .describe('Accounts may ssh only to nodes with the label login, or with a job of theirs.'),
     })
     .prefault({})
     .describe('Optional parts of the system.'),
   k3s: k3s.prefault({}).describe('Which k3s the layer k3s has.'),
   environments: z
     .record(
-      z.string().regex(/^(?!python3$)[a-z][a-z0-9-]{0,30}$/, 'expected a name of small letters, digits and -, but not python3'),
+      z
+        .string()
+        .regex(
+          /^(?!python3$)[a-z][a-z0-9-]{0,30}$/,
+          'expected a name of small letters, digits and -, but not python3',
+        ),
       z.string().min(1),
     )
     .default({})
     .meta({
-      description: 'Kernels for notebooks: names with lock files of pip or conda, relative to this definition.',
+      description:
+        'Kernels for notebooks: names with lock files of pip or conda, relative to this definition.',
       examples: [{ science: 'science.lock' }],
     }),
   images: z

@@ -43,7 +43,7 @@ const MICROMAMBA = {
   name: 'micromamba',
   version: '2.9.0',
   url: 'https://conda.anaconda.org/conda-forge/linux-64/micromamba-2.9.0-0.tar.bz2',
-  sha256: 'MAMBASUM',
+  sha256: '8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd',
 };
 
 /** @throws OperatorError `notebooks.download`, `notebooks.environment`, `namespaces.*`, `disk.full`, `interrupted` */
@@ -99,7 +99,11 @@ export async function notebookEnvironment(
   };
 }
 
-async function kernelEnvironment(plan: Plan, locked: LockedEnvironment, { cache, signal }: Options): Promise<NotebookEnvironment> {
+async function kernelEnvironment(
+  plan: Plan,
+  locked: LockedEnvironment,
+  { cache, signal }: Options,
+): Promise<NotebookEnvironment> {
   const { name, tool, lines } = locked;
   const recipe = [await files.readText(INSTALL_KERNEL), MICROMAMBA.sha256];
   const key = keyOf({ base: plan.base.name, name, lines, recipe });
@@ -112,9 +116,13 @@ async function kernelEnvironment(plan: Plan, locked: LockedEnvironment, { cache,
     if (tool === 'conda') await fetchOne(MICROMAMBA, parts, signal);
     const reaches = tool === 'conda' ? lines : ['https://pypi.org'];
     try {
-      await install(plan, { folder, parts, script: INSTALL_KERNEL, target: `${KERNELS}/${name}`, reaches }, signal);
+      await install(
+        plan,
+        { folder, parts, script: INSTALL_KERNEL, target: `${KERNELS}/${name}`, reaches },
+        signal,
+      );
     } catch (cause) {
-      if (!(cause instanceof OperatorError) || cause.code !== 'FAILCODE') throw cause;
+      if (!(cause instanceof OperatorError) || cause.code !== 'command.failed') throw cause;
       throw new OperatorError({
         code: 'notebooks.environment',
         message: `${tool} could not install the environment ${name}`,
@@ -194,7 +202,11 @@ interface Installation {
 }
 
 /** A root with nothing but Python, in which pip installs what was fetched. Only the environment is kept of it. */
-async function install(plan: Plan, { folder, parts, script, target, reaches = [] }: Installation, signal: AbortSignal): Promise<void> {
+async function install(
+  plan: Plan,
+  { folder, parts, script, target, reaches = [] }: Installation,
+  signal: AbortSignal,
+): Promise<void> {
   await requireNamespaces(signal);
   const asRoot = process.getuid?.() === 0;
   const proxies = await proxy.proxyEnvironment([...plan.apt.suites.map(({ uri }) => uri), ...reaches]);

@@ -13,7 +13,8 @@ test('the address of the cluster must be one that a machine of the LAN can have'
   assert.equal(linkFor(SHARED.address, links), 'eth0');
   assert.throws(() => linkFor(OWN.address, links), /belongs to this node/);
   assert.throws(() => linkFor('192.168.2.50', links), /in no network/);
-  for (const edge of ['192.168.1.0', '192.168.1.255']) assert.throws(() => linkFor(edge, links), /first or last/);
+  for (const edge of ['192.168.1.0', '192.168.1.255'])
+    assert.throws(() => linkFor(edge, links), /first or last/);
   for (const address of ['192.168.1.50/24', 'fd00::1', 'lab', '1.2.3.4 dev lo'])
     assert.ok(!settingsSchema.safeParse({ expose: { address } }).success, address);
 });

@@ -24,7 +24,13 @@ export function createJupyterhub(): Role {
     program: PYTHON,
     ports: () => [
       { port: JUPYTER.port, protocol: 'tcp', audience: 'mesh', summary: 'notebooks (JupyterHub)' },
-      { port: HUB_PORT, protocol: 'tcp', audience: 'mesh', summary: 'API of JupyterHub, for notebooks', forPods: true },
+      {
+        port: HUB_PORT,
+        protocol: 'tcp',
+        audience: 'mesh',
+        summary: 'API of JupyterHub, for notebooks',
+        forPods: true,
+      },
     ],
     serviceAddress: JUPYTER.address,
     hostName: 'jupyter',
@@ -57,7 +63,8 @@ export function createJupyterhub(): Role {
         found = hasQueue === false ? [NO_QUEUE] : [];
         await context.report({ summary: hasQueue ? 'takes logins' : 'waits for SLURM' });
         const settings = context.view.get('facts')?.settings.settings;
-        if (settings?.workloads[ROLE].images.length) await keepAccess({ ...context, settings }, { kubeconfig });
+        if (settings?.workloads[ROLE].images.length)
+          await keepAccess({ ...context, settings }, { kubeconfig });
         await clock.pause(LOOK_MS, signal);
       }
     },

@@ -32,7 +32,10 @@ const LIMIT = 64 * 1024;
 /** Keeps the file by which root and its group use `kubectl` on a node that is no server; servers have one of their own. */
 export function createAccess(nowMs = clock.monotonicMs, kind = ACCESS) {
   let renewMs = Number.NEGATIVE_INFINITY;
-  return async (context: Pick<NodeContext, 'ask' | 'view' | 'settings'>, { kubeconfig }: Pick<Places, 'kubeconfig'>): Promise<void> => {
+  return async (
+    context: Pick<NodeContext, 'ask' | 'view' | 'settings'>,
+    { kubeconfig }: Pick<Places, 'kubeconfig'>,
+  ): Promise<void> => {
     // It goes with the pods when this node has to stop them.
     if (nowMs() < renewMs && (await files.look(kubeconfig)) !== undefined) return;
     const access = await askServers(context, kind, accessSchema);

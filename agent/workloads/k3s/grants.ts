@@ -118,7 +118,10 @@ export const HUB_GRANT: Grant = {
     serviceAccount(HUB),
     [
       `/apis/${RBAC}/v1/clusterroles`,
-      { metadata: { name: HUB.name }, rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['create', 'get', 'delete'] }] },
+      {
+        metadata: { name: HUB.name },
+        rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['create', 'get', 'delete'] }],
+      },
     ],
     [`/apis/${RBAC}/v1/namespaces/${HUB.name}/rolebindings`, binding('RoleBinding', HUB.name, HUB)],
     ...hubVolume('homes', { path: '/home', type: 'Directory' }),
@@ -132,7 +135,10 @@ function hubVolume(name: string, hostPath: object): Grant['objects'] {
   const both = { accessModes: ['ReadWriteMany'], storageClassName: '' };
   const claimRef = { namespace: HUB.name, name };
   return [
-    ['/api/v1/persistentvolumes', { metadata: { name: volumeName }, spec: { ...both, capacity: size, hostPath, claimRef } }],
+    [
+      '/api/v1/persistentvolumes',
+      { metadata: { name: volumeName }, spec: { ...both, capacity: size, hostPath, claimRef } },
+    ],
     [
       `/api/v1/namespaces/${HUB.name}/persistentvolumeclaims`,
       { metadata: { name }, spec: { ...both, volumeName, resources: { requests: size } } },

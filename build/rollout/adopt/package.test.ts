@@ -11,7 +11,15 @@ import { hostSoftware, pathsOf } from './host-software.ts';
 import { controlFiles } from './package-scripts.ts';
 
 const definition = await loadDefinition();
-const all = { slurm: true, accounting: true, mpi: true, k3s: true, home: true, jupyterhub: true };
+const all = {
+  slurm: true,
+  accounting: true,
+  mpi: true,
+  k3s: true,
+  home: true,
+  jupyterhub: true,
+  job_logins: true,
+};
 
 for (const base of BASE_NAMES)
   test(`an adopted ${base} keeps its boot, its network, its logins and its other ports`, () => {

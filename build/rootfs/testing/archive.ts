@@ -27,6 +27,7 @@ export function planOf(uri: string, more: Partial<Plan> = {}, input: object = {}
   const definition = {
     ...definitionSchema.parse({ name: 'test', base: 'debian-13', ...input }),
     files: [],
+    environments: [],
     origin: 'cluster.yaml',
   };
   const plan = makePlan(definition, host, { mirror: uri });
