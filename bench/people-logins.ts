@@ -1,13 +1,30 @@
 /** Rows of `bench:people`. A node takes the times itself, ours and the plain ones in turns: see people-probe.py. */
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
+import { KEYS } from '../agent/records/keys.ts';
+import { etcdctl } from '../test/cluster/leadership.ts';
 import { JUPYTERHUB_FOLDER } from '../image-layers/jupyterhub.ts';
 import { type Classroom, user } from '../test/cluster/notebooks/classroom.ts';
 import { median, verdict } from './figures.ts';
 
 const AIMS = { accounts: 1.2, notebook: 1.3 };
 
-export function accountRows(room: Classroom): Promise<string[][]> {
+const [ACCOUNTS, AT_ONCE, GROUP] = [1_000, 100, 30_000];
+
+/** The accounts go straight into etcd: a thousand commands would take most of the time of the bench. */
+export async function accountRows(room: Classroom): Promise<string[][]> {
+  const node = room.cluster.machine('node1');
+  await node.must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', '/root/key']);
+  const keys = [(await node.readText('/root/key.pub')).trim()];
+  const put = (key: string, value: unknown) => `put ${key} ${JSON.stringify(JSON.stringify(value))}\n`;
+  const puts = [
+    put(KEYS.nextAccountId, GROUP + ACCOUNTS + 1),
+    put(KEYS.group('students'), { id: GROUP }),
+    ...Array.from({ length: ACCOUNTS }, (_, index) => put(KEYS.account(`student${index}`), { id: GROUP + 1 + index, keys, groups: [GROUP] })),
+  ];
+  while (puts.length > 0) {
+    await node.must(etcdctl(node, ['--command-timeout=50s', 'txn']), { input: `\n${puts.splice(0, AT_ONCE).join('')}\n\n` });
+  }
   return probe(room, 'accounts', '');
 }
 

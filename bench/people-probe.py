@@ -1,7 +1,7 @@
 """people-probe.py accounts|notebook: runs on a node, and prints {what: [our times, plain times]} in ms."""
-import http.client
 import json
 import os
+import pwd
 import socket
 import subprocess
 import sys
@@ -38,40 +38,32 @@ def until(holds):
         time.sleep(0.05)
 
 
-def order(**wish):
-    agent = http.client.HTTPConnection('agent')
-    agent.sock = socket.socket(socket.AF_UNIX)
-    agent.sock.connect('/run/clusteros/agent.sock')
-    agent.request('POST', '/v1/accounts', json.dumps(wish), {'content-type': 'application/json'})
-    answer = agent.getresponse()
-    assert answer.status == 200, answer.read()
-
-
 def accounts():
     run('ssh-keygen', '-A')
-    run('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', '/root/key')
     key = Path('/root/key.pub').read_text().strip()
-    order(act='join-group', group='students', names=[])
-    for number in range(ACCOUNTS):
-        order(act='add', name=f'student{number}', keys=[key], groups=['students'])
     until(Path(f'/etc/userdb/student{ACCOUNTS - 1}:students.membership').exists)
     os.makedirs('/run/sshd', exist_ok=True)
     run('/usr/sbin/sshd', '-p', '2201')
 
     # The plain machine is a mount namespace of this one, with the same accounts in the usual files.
     ours = os.open('/proc/self/ns/mnt', os.O_RDONLY)
-    tables = {name: run('getent', name) for name in ('passwd', 'group', 'shadow')}
+    names = [f'student{number}' for number in range(ACCOUNTS)]
+    tables = {
+        'passwd': run('getent', 'passwd', *names),
+        'shadow': run('getent', 'shadow', *names),
+        'group': ''.join(f'{name}:x:{pwd.getpwnam(name).pw_gid}:\n' for name in names) + run('getent', 'group', 'students'),
+    }
     expected = run('id', NAME)
     os.unshare(os.CLONE_NEWNS)
     plain = os.open('/proc/self/ns/mnt', os.O_RDONLY)
     run('mount', '--make-rslave', '/')
     for name, text in tables.items():
-        Path(f'/root/{name}').write_text(text)
+        Path(f'/root/{name}').write_text(Path(f'/etc/{name}').read_text() + text)
         run('mount', '--bind', f'/root/{name}', f'/etc/{name}')
     run('mount', '-t', 'tmpfs', 'none', '/etc/userdb')
     Path('/etc/plain_keys').write_text(key)
     run('/usr/sbin/sshd', '-p', '2202', '-oAuthorizedKeysCommand=none', '-oAuthorizedKeysFile=/etc/plain_keys')
-    assert run('id', NAME) == expected
+    assert run('id', NAME) == expected, (run('id', NAME), expected)
 
     def within(namespace, *argv):
         os.setns(namespace, os.CLONE_NEWNS)
@@ -81,8 +73,8 @@ def accounts():
         return within(ours, 'ssh', '-i/root/key', '-oStrictHostKeyChecking=accept-new', f'-p{port}', f'{NAME}@127.0.0.1', 'true')
 
     return {
-        'SSH login with 1,000 accounts, of local ones': in_turns(20, lambda: login(2201), lambda: login(2202)),
-        'id with 1,000 accounts, of local ones': in_turns(200, lambda: within(ours, 'id', NAME), lambda: within(plain, 'id', NAME)),
+        'SSH login with 1,000 accounts, of local ones': in_turns(15, lambda: login(2201), lambda: login(2202)),
+        'id with 1,000 accounts, of local ones': in_turns(100, lambda: within(ours, 'id', NAME), lambda: within(plain, 'id', NAME)),
     }
 
 

@@ -20,7 +20,8 @@ address, state, run = settings['address'], settings['state'], os.environ['RUNTIM
 c = get_config()
 c.JupyterHub.bind_url = f"http://{address}:{settings['port']}"
 c.JupyterHub.hub_bind_url = f"http://{address}:{settings['hubPort']}"
-c.ConfigurableHTTPProxy.command = settings['proxy']
+# Without a route it would answer 404 while the hub starts, and open pages would report their files as missing.
+c.ConfigurableHTTPProxy.command = [*settings['proxy'], '--default-target', c.JupyterHub.hub_bind_url]
 c.ConfigurableHTTPProxy.pid_file = f'{run}/proxy.pid'
 c.JupyterHub.cookie_secret_file = f'{state}/cookie_secret'
 # Notebooks go on without the hub, and the next one finds them again.

@@ -122,13 +122,18 @@ fi
 cd "$HOME"
 exec >.jupyter-notebook.log 2>&1
 # By TCP, other users of the node could read what a kernel prints.
-JUPYTER_RUNTIME_DIR=$(mktemp -d)
-export JUPYTER_RUNTIME_DIR
-trap 'rm -rf "$JUPYTER_RUNTIME_DIR"' EXIT
-trap : TERM
+server='
+import sys
+del sys.path[0]  # A file in the home directory may have the name of a module.
+import os, tempfile
+with tempfile.TemporaryDirectory() as sockets:
+    os.environ["JUPYTER_RUNTIME_DIR"] = sockets
+    from jupyterhub.singleuser import main
+    main()'
 idle=$JUPYTERHUB_IDLE_SECONDS
 # Without what the user has installed by pip, which only kernels get: it could break the server.
-$python -s -m jupyterhub.singleuser --KernelManager.transport=ipc --ServerApp.shutdown_no_activity_timeout="$idle" \
+# In place of this shell: SLURM sends SIGTERM to no other process of the job.
+exec $python -s -c "$server" --KernelManager.transport=ipc --ServerApp.shutdown_no_activity_timeout="$idle" \
   --MappingKernelManager.cull_idle_timeout="$idle" --MappingKernelManager.cull_connected=True --MappingKernelManager.cull_interval=60 \
   --TerminalManager.cull_inactive_timeout="$idle"
 `;

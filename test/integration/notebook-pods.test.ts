@@ -22,7 +22,7 @@ const IMAGE = 'example.org/notebook:1';
 const IMPORT_IMAGE = String.raw`
 cd "$(mktemp -d -p /var/tmp)"
 hub=/usr/lib/clusteros/jupyterhub
-programs="/usr/bin/sh /usr/bin/dash /usr/bin/mktemp /usr/bin/rm /usr/bin/python3*"
+programs="/usr/bin/sh /usr/bin/dash /usr/bin/python3*"
 libraries=$(ldd $programs /usr/lib/python3*/lib-dynload/*.so $(find $hub -name '*.so') 2>/dev/null |
   sed -n 's|.*=> \(/usr\)\?\(/lib/x86[^ ]*\.so\).*|/usr\2*|p' | sort -u)
 tar -cf layer.tar --exclude=kubernetes_asyncio /bin /lib /lib64 /usr/lib64 /usr/lib/*/ld-linux* $programs $libraries \

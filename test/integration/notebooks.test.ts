@@ -120,6 +120,9 @@ describe('a course with notebooks', { skip }, () => {
       );
       assert.equal(node, await nodeOfJob(anyNode(), 'anna'));
 
+      await runCell(page, 'print(x.sum())');
+      await picture(page, 'notebook');
+
       const roles = ['slurm-controller', 'jupyterhub', 'lan-address'];
       const { printed, seconds } = await runAfterLosing(roles, room, {
         page,
@@ -128,7 +131,6 @@ describe('a course with notebooks', { skip }, () => {
       });
       assert.equal(printed, '42');
       t.diagnostic(`the kernel answered ${seconds} s after the power cut`);
-      await picture(page, 'notebook');
       assert.equal(await opens(used), false);
       assert.equal(await nodeOfJob(anyNode(), 'anna', '--states=RUNNING'), node);
 

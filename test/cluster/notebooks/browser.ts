@@ -61,6 +61,7 @@ export async function startNotebook(page: Page, kernel: string): Promise<void> {
   await page.getByRole('button', { name: 'Start' }).click();
   await page.locator('.jp-LauncherCard[data-category=Notebook]', { hasText: kernel }).click();
   await page.getByText('| Idle').waitFor();
+  await page.addLocatorHandler(page.getByRole('button', { name: 'No', exact: true }), (news) => news.click());
 }
 
 /** In the last cell. @returns what it prints */
