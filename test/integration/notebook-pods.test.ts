@@ -30,8 +30,7 @@ tar -cf layer.tar --exclude=kubernetes_asyncio /bin /lib /lib64 /usr/lib64 /usr/
 printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=%s/bin:/bin"]},"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
   $hub "$(sha256sum layer.tar | cut -c-64)" >config.json
 echo '[{"Config":"config.json","RepoTags":["${IMAGE}"],"Layers":["layer.tar"]}]' >manifest.json
-tar -cf notebook.tar config.json manifest.json layer.tar
-node-agent image load notebook.tar
+tar -c config.json manifest.json layer.tar | /usr/lib/clusteros/k3s/k3s ctr images import -
 `;
 const skip = depth('a notebook as a pod', 10) || WITHOUT_K3S || WITHOUT_BROWSER;
 
@@ -54,6 +53,8 @@ test('a pod keeps its kernel when the node with the hub and the API loses power'
   await told(t, room.cluster, async () => {
     const isWhole = async () => (await kubectl('get', 'nodes')).match(/ Ready .*etcd/g)?.length === 3;
     await eventually('Kubernetes has three servers', isWhole, SOON);
+    // Only the first node gets the image, which has 400 MB.
+    await eventually('the others take no pods', () => kubectl('cordon', 'node2', 'node3'), SOON);
     await anyNode().must(['sh', '-ec', IMPORT_IMAGE], { timeoutMs: SOON.deadlineMs });
     const hub = await holderOf(machines, 'jupyterhub');
     const asHub = (...words: readonly string[]) =>

@@ -101,7 +101,8 @@ export function userGrant({
   };
 }
 
-const HUB = { name: 'clusteros-notebooks', namespace: ADMIN.namespace };
+/** Its name is also that of the namespace of the notebooks. */
+export const HUB = { name: 'clusteros-notebooks', namespace: ADMIN.namespace };
 
 /**
  * For JupyterHub: pods in one namespace, which are not root, and get nothing of a node but the home directories and the

@@ -3,7 +3,7 @@ import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
 import { planEvictions } from './evictions.ts';
-import { ACCOUNT_LABEL, type Grant, SERVICE_ACCOUNTS } from './grants.ts';
+import { ACCOUNT_LABEL, type Grant, HUB, SERVICE_ACCOUNTS } from './grants.ts';
 import {
   firstFault,
   jsonOf,
@@ -100,8 +100,12 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       return podsIn(await list(`/api/v1/${where}pods?${query}`));
     },
     async isUsed() {
-      const query = new URLSearchParams({ fieldSelector: NOT_BUILT_IN, includeObject: 'None', limit: '1' });
-      for (const kind of OF_USERS) if (rowsIn(await list(`${kind}?${query}`)).length > 0) return true;
+      for (const kind of OF_USERS) {
+        // The claims of the notebooks exist before anybody uses them.
+        const fieldSelector = NOT_BUILT_IN + (kind.endsWith('claims') ? `,metadata.namespace!=${HUB.name}` : '');
+        const query = new URLSearchParams({ fieldSelector, includeObject: 'None', limit: '1' });
+        if (rowsIn(await list(`${kind}?${query}`)).length > 0) return true;
+      }
       return false;
     },
     removeNode: (name) => remove(`/api/v1/nodes/${encodeURIComponent(name)}`),
