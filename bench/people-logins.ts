@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { KEYS } from '../agent/records/keys.ts';
-import { etcdctl } from '../test/cluster/leadership.ts';
 import { JUPYTERHUB_FOLDER } from '../image-layers/jupyterhub.ts';
+import { etcdctl } from '../test/cluster/leadership.ts';
 import { type Classroom, user } from '../test/cluster/notebooks/classroom.ts';
 import { median, verdict } from './figures.ts';
 
@@ -20,10 +20,14 @@ export async function accountRows(room: Classroom): Promise<string[][]> {
   const puts = [
     put(KEYS.nextAccountId, GROUP + ACCOUNTS + 1),
     put(KEYS.group('students'), { id: GROUP }),
-    ...Array.from({ length: ACCOUNTS }, (_, index) => put(KEYS.account(`student${index}`), { id: GROUP + 1 + index, keys, groups: [GROUP] })),
+    ...Array.from({ length: ACCOUNTS }, (_, index) =>
+      put(KEYS.account(`student${index}`), { id: GROUP + 1 + index, keys, groups: [GROUP] }),
+    ),
   ];
   while (puts.length > 0) {
-    await node.must(etcdctl(node, ['--command-timeout=50s', 'txn']), { input: `\n${puts.splice(0, AT_ONCE).join('')}\n\n` });
+    await node.must(etcdctl(node, ['--command-timeout=50s', 'txn']), {
+      input: `\n${puts.splice(0, AT_ONCE).join('')}\n\n`,
+    });
   }
   return probe(room, 'accounts', '');
 }

@@ -136,7 +136,9 @@ export function createRoles(deps: RolesDeps): RolesController {
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
       }
-      return outcomeOf(roles, world, results, deps.states, (states) => ages(states.filter(isShown), clock.monotonicMs()));
+      return outcomeOf(roles, world, results, deps.states, (states) =>
+        ages(states.filter(isShown), clock.monotonicMs()),
+      );
     },
     resignAll,
     isIn: (cluster) => cluster === heldIn,

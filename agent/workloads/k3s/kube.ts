@@ -102,7 +102,8 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     async isUsed() {
       for (const kind of OF_USERS) {
         // The claims of the notebooks exist before anybody uses them.
-        const fieldSelector = NOT_BUILT_IN + (kind.endsWith('claims') ? `,metadata.namespace!=${HUB.name}` : '');
+        const fieldSelector =
+          NOT_BUILT_IN + (kind.endsWith('claims') ? `,metadata.namespace!=${HUB.name}` : '');
         const query = new URLSearchParams({ fieldSelector, includeObject: 'None', limit: '1' });
         if (rowsIn(await list(`${kind}?${query}`)).length > 0) return true;
       }

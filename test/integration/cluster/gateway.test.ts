@@ -55,7 +55,7 @@ test('a client of the shared address continues within 10 s after the death of an
   await withCluster(t, { hosts: 4, seed }, async ({ machines: [client, ...nodes] }) => {
     assert.ok(client);
     await client.must(['ip', 'address', 'add', `${SHARED}/32`, 'dev', 'eth0']);
-    await formCluster(nodes);
+    await Promise.all(nodes.map((it) => it.startAgent()));
     const statuses = async () => JSON.stringify(await Promise.all(nodes.map((it) => it.agentStatus())));
     const having = async () => {
       const shown = nodes
@@ -70,6 +70,7 @@ test('a client of the shared address continues within 10 s after the death of an
     );
     assert.equal(await having(), 0);
     await client.must(['ip', 'address', 'delete', `${SHARED}/32`, 'dev', 'eth0']);
+    await settled(nodes);
 
     await client.writeFile(CA, await (await holderOf(nodes)).must(['node-agent', 'ca', 'show']));
     const curl = [
