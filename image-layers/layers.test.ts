@@ -27,8 +27,8 @@ const UNVERIFIED: Readonly<
   'debian-12': { listed: [], unknown: [], files: [] },
   'ubuntu-24.04': {
     listed: words(`
-      amd64-microcode dbus etcd-client grub-common grub-pc-bin haproxy initramfs-tools iproute2 iputils-arping iputils-ping kmod libatomic1
-      libnss-resolve linux-firmware linux-image-virtual munge nftables qemu-guest-agent serf slurm-client slurmctld sudo tzdata
+      amd64-microcode dbus etcd-client grub-common grub-pc-bin haproxy initramfs-tools iproute2 iputils-ping kmod libatomic1
+      libnss-resolve libpam-slurm-adopt linux-firmware linux-image-virtual munge nftables qemu-guest-agent serf slurm-client slurmctld sudo tzdata
       udev wireguard-go`),
     unknown: words(`
       g++ gfortran libmpich-dev libopenmpi-dev libpmix2t64 make mariadb-client mariadb-server-core mpich nfs-kernel-server openmpi-bin

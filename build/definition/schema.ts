@@ -231,11 +231,9 @@ const definition = {
       z.string().min(1),
     )
     .default({})
-    .meta({
-      description:
-        'Kernels for notebooks: names with lock files of pip or conda, relative to this definition.',
-      examples: [{ science: 'science.lock' }],
-    }),
+    .describe(
+      'Kernels for notebooks, by lock files of pip or conda beside this definition: {science: science.lock}.',
+    ),
   images: z
     .array(z.string().regex(archiveOfImages, EXPECTED_ARCHIVE))
     .default([])
