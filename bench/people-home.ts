@@ -9,7 +9,7 @@ import { chooseAccelerator } from '../qemu/accel.ts';
 import { asUser, type Pair, pairOptions, shareHomes } from '../test/cluster/home/pair.ts';
 import type { Machine } from '../test/cluster/machines.ts';
 import { createQemuCluster } from '../test/cluster/qemu/cluster.ts';
-import { seconds, table, verdict } from './figures.ts';
+import { seconds, verdict } from './figures.ts';
 
 const LOADS = [
   { name: '1 GiB written in sequence', aim: 0.8, count: 1, blocks: 1024, bytes: 2 ** 20 },
@@ -83,5 +83,3 @@ async function sentToMesh(machine: Machine): Promise<number> {
     await machine.must(['cat', `/sys/class/net/${DEFAULT_SETTINGS.mesh.interface}/statistics/tx_bytes`]),
   );
 }
-
-if (import.meta.main) process.stdout.write(table([['what', 'figure', 'aim', ''], ...(await homeRows())]));

@@ -1,8 +1,9 @@
 /**
- * What accounts and notebooks cost, against a machine without them, on the same containers in one run:
+ * What accounts, notebooks and shared homes cost, against a machine without them, in one run:
  *
- *   npm run bench:people [-- notebook|accounts ...]
+ *   npm run bench:people [-- notebook|accounts|home ...]
  */
+import { homeRows } from './people-home.ts';
 import { loadavg } from 'node:os';
 import { classroom } from '../test/cluster/notebooks/classroom.ts';
 import { table } from './figures.ts';
@@ -21,4 +22,5 @@ if (wants('notebook') || wants('accounts')) {
     await room.end();
   }
 }
+if (wants('home')) rows.push(...(await homeRows()));
 process.stdout.write(`load ${loadavg()[0]?.toFixed(1)}\n${table(rows)}`);

@@ -1,3 +1,4 @@
+import { digestOfConfig } from '../../engine/child-units.ts';
 import * as path from 'node:path';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { clock, files, web } from '../../host.ts';
@@ -47,12 +48,13 @@ export function createJupyterhub(): Role {
       const text = renderHubSettings({ address, stateFolder, selfArgv, settings });
       await files.writeVolatile(path.join(folder, 'settings.json'), text, 0o640);
     },
-    units: ({ fence }) => [
+    units: (context) => [
       {
         name: `role-${ROLE}`,
         // -I: nothing of a user's own, nor of the folder that it starts in.
         argv: [PYTHON, '-I', '-m', 'jupyterhub', `--config=${CONFIG}`],
-        configDigest: fence,
+        // A restart of the agent applies new settings.
+ configDigest: digestOfConfig(context.fence, JSON.stringify(settingsOf(context) ?? {})),
       },
     ],
     async tend(context, signal) {
