@@ -21,7 +21,7 @@ import { runDaemon } from './daemon.ts';
 import { createLog } from './log.ts';
 import type { State, Status } from './node/status.ts';
 import { makeSandbox, type Sandbox } from './testing/sandbox.ts';
-import { scene } from './testing/snapshot.ts';
+import { sampleSnapshot } from './testing/snapshot.ts';
 
 const KEY = Buffer.alloc(32, 0x5a).toString('base64');
 const DEADLINE_MS = 20_000;
@@ -137,7 +137,7 @@ test('the console of a node in a cluster shows the cluster, its quorum and its m
   begin(t, sandbox, { CLUSTER_AUTH_KEY: KEY }, [], {
     takeFacts: () => {},
     conditions: () => [],
-    view: () => viewOf(scene(), 0, new Date(0)),
+    view: () => viewOf(sampleSnapshot(), 0, new Date(0)),
     api: {},
     done: Promise.resolve(),
   });

@@ -3,10 +3,11 @@
  *
  *   npm run bench:people [-- notebook|accounts|home ...]
  */
-import { homeRows } from './people-home.ts';
+
 import { loadavg } from 'node:os';
 import { classroom } from '../test/cluster/notebooks/classroom.ts';
 import { table } from './figures.ts';
+import { homeRows } from './people-home.ts';
 import { accountRows, notebookRows } from './people-logins.ts';
 
 const parts = process.argv.slice(2);

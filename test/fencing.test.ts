@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handOversIn, overlapsIn, tenuresIn } from './cluster/role-holds.ts';
+import { handOversIn, overlapsIn, roleHoldsIn } from './cluster/role-holds.ts';
 
 const at = (ms: number, state: string) => `${ms}000000 10000000 ${state}`;
 
 test('a tenure lasts from the first observation of the role to the last', () => {
   const journal = [at(0, '-'), at(10, 'a'), at(20, 'al'), at(25, 'p'), at(30, 'a'), at(40, '-'), at(50, 'l')];
-  assert.deepEqual(tenuresIn('n1', journal.join('\n'), 'alp'), [
+  assert.deepEqual(roleHoldsIn('n1', journal.join('\n'), 'alp'), [
     { machine: 'n1', fromMs: 10, toMs: 30 },
     { machine: 'n1', fromMs: 50, toMs: 50 },
   ]);
-  assert.deepEqual(tenuresIn('n1', journal.join('\n'), 'l'), [
+  assert.deepEqual(roleHoldsIn('n1', journal.join('\n'), 'l'), [
     { machine: 'n1', fromMs: 20, toMs: 20 },
     { machine: 'n1', fromMs: 50, toMs: 50 },
   ]);
@@ -19,7 +19,7 @@ test('a tenure lasts from the first observation of the role to the last', () => 
 test('an interrupted observer makes no claim about the gap', () => {
   const journal = [at(0, 'a'), at(100, 'a'), at(5_000, 'a')].join('\n');
   assert.deepEqual(
-    tenuresIn('n1', journal, 'a').map(({ fromMs, toMs }) => [fromMs, toMs]),
+    roleHoldsIn('n1', journal, 'a').map(({ fromMs, toMs }) => [fromMs, toMs]),
     [
       [0, 100],
       [5_000, 5_000],

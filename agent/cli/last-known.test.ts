@@ -8,7 +8,7 @@ import { AgentError, exitCodeOf } from '../errors.ts';
 import { unixSocket } from '../host.ts';
 import type { Status } from '../node/status.ts';
 import { makeSandbox, type Sandbox } from '../testing/sandbox.ts';
-import { IDS, scene } from '../testing/snapshot.ts';
+import { IDS, sampleSnapshot } from '../testing/snapshot.ts';
 import { createProgram } from './program.ts';
 
 const NODE: Status = {
@@ -24,7 +24,7 @@ const NODE: Status = {
   addresses: [],
   seed: [],
 };
-const DOCUMENT = statusDocument(NODE, viewOf(scene(), 100_000, new Date()));
+const DOCUMENT = statusDocument(NODE, viewOf(sampleSnapshot(), 100_000, new Date()));
 
 async function call({ environment, paths }: Sandbox, ...argv: string[]) {
   const said = { stdout: '', stderr: '' };

@@ -4,7 +4,7 @@ import { matchesGolden } from '../../qemu/golden.ts';
 import { type StatusDocument, statusDocument, viewOf } from '../api/view.ts';
 import type { Status } from '../node/status.ts';
 import { ago, table, wrapped } from '../terminal/table.ts';
-import { IDS, scene } from '../testing/snapshot.ts';
+import { IDS, sampleSnapshot } from '../testing/snapshot.ts';
 import { renderStatus } from './status.ts';
 
 const NOW = new Date('2026-01-01T00:00:00Z');
@@ -23,7 +23,7 @@ const NODE: Status = {
   seed: [],
 };
 
-const READY = statusDocument(NODE, viewOf(scene(), 100_000, NOW));
+const READY = statusDocument(NODE, viewOf(sampleSnapshot(), 100_000, NOW));
 
 const golden = (name: string, document: StatusDocument) =>
   matchesGolden(new URL(`testdata/status-${name}.txt`, import.meta.url), `${renderStatus(document, NOW)}\n`);
@@ -71,7 +71,7 @@ test('three of six expected nodes wait for the fourth', () => {
     workloads: _all,
     events: _events,
     ...young
-  } = scene();
+  } = sampleSnapshot();
   return golden('genesis', {
     ...statusDocument(NODE, viewOf(young, 100_000, NOW)),
     state: 'waiting',
@@ -96,7 +96,7 @@ test('an MTU other than the default is shown', () => {
 });
 
 test('a lost quorum is prominent', () => {
-  const { consensus, ...rest } = scene();
+  const { consensus, ...rest } = sampleSnapshot();
   assert.ok(consensus);
   const lost = { ...consensus, quorum: false, leader: undefined, alarms: ['NOSPACE'] };
   return golden('no-quorum', statusDocument(NODE, viewOf({ ...rest, consensus: lost }, 100_000, NOW)));
@@ -107,7 +107,7 @@ test('no line is wider than 100 columns, and text of peers cannot control the te
   const [member] = READY.members ?? [];
   assert.ok(member);
   const document = statusDocument(hostile, {
-    ...viewOf(scene(), 0, NOW),
+    ...viewOf(sampleSnapshot(), 0, NOW),
     members: [{ ...member, name: '\x07b' }],
   });
   const text = renderStatus(document, NOW);

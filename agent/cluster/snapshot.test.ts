@@ -5,7 +5,7 @@ import type { Resources } from '../engine/resources.ts';
 import { createStore } from '../engine/store.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { FoundCondition } from '../node/status.ts';
-import { scene as world } from '../testing/snapshot.ts';
+import { sampleSnapshot as world } from '../testing/snapshot.ts';
 import { createSnapshots } from './snapshot.ts';
 
 const LEFT: HaltReason = {

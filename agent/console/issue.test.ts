@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { statusDocument, viewOf } from '../api/view.ts';
 import { KEY_MISSING_ENDED_BY, type Status } from '../node/status.ts';
-import { scene } from '../testing/snapshot.ts';
+import { sampleSnapshot } from '../testing/snapshot.ts';
 import { renderIssue } from './issue.ts';
 
 const READY: Status = {
@@ -38,7 +38,7 @@ test('a ready node shows name, id, addresses, state and seed items', () => {
 
 test('a node in a cluster shows the cluster, its quorum and its members', () => {
   assert.match(
-    renderIssue(statusDocument(READY, viewOf(scene(), 0, new Date(0)))),
+    renderIssue(statusDocument(READY, viewOf(sampleSnapshot(), 0, new Date(0)))),
     / {2}cluster {2}lab 0f8fad5b\n {2}quorum {3}yes, leader beta\n {2}members {2}3 of 4 alive\n {2}state {4}ready\n/,
   );
 });

@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { IDS, scene, sceneMember } from '../testing/snapshot.ts';
+import { IDS, sampleMember, sampleSnapshot } from '../testing/snapshot.ts';
 import { changesBetween, type Observed } from './changes.ts';
 
-const BEFORE: Observed = scene();
+const BEFORE: Observed = sampleSnapshot();
 const told = (after: Observed, before: Observed = BEFORE) =>
   changesBetween(before, after).map(({ kind, summary }) => `${kind}: ${summary}`);
 
-function withMembers(...members: ReturnType<typeof sceneMember>[]): Observed {
+function withMembers(...members: ReturnType<typeof sampleMember>[]): Observed {
   return { ...BEFORE, gossip: { running: true, members } };
 }
 
 test('an unchanged state gives no events, and neither does the first look', () => {
-  assert.deepEqual(told(scene()), []);
-  assert.deepEqual(told({ ...scene(), refusals: [] }, {}), []);
+  assert.deepEqual(told(sampleSnapshot()), []);
+  assert.deepEqual(told({ ...sampleSnapshot(), refusals: [] }, {}), []);
 });
 
 test('members join, fail, leave, return, move and are forgotten', () => {
   assert.deepEqual(
     told(
       withMembers(
-        sceneMember(0),
-        sceneMember(1, 'failed'),
-        { ...sceneMember(3), address: '10.9.9.9' },
-        sceneMember(2, 'left'),
+        sampleMember(0),
+        sampleMember(1, 'failed'),
+        { ...sampleMember(3), address: '10.9.9.9' },
+        sampleMember(2, 'left'),
       ),
     ),
     [
@@ -33,9 +33,9 @@ test('members join, fail, leave, return, move and are forgotten', () => {
       'member.left: gamma left',
     ],
   );
-  const three = withMembers(sceneMember(0), sceneMember(1), sceneMember(2));
+  const three = withMembers(sampleMember(0), sampleMember(1), sampleMember(2));
   assert.deepEqual(told(BEFORE, three), ['member.failed: delta failed: it no longer answers']);
-  assert.deepEqual(told(withMembers(...[0, 1, 2, 3].map((index) => sceneMember(index))), three), [
+  assert.deepEqual(told(withMembers(...[0, 1, 2, 3].map((index) => sampleMember(index))), three), [
     'member.joined: delta joined',
   ]);
   assert.deepEqual(told(three), ['member.forgotten: delta was forgotten']);
@@ -48,7 +48,7 @@ test('a restart of Serf does not report every member as joined', () => {
 });
 
 test('changes of leader, quorum, voters and genesis are events', () => {
-  const { consensus } = scene();
+  const { consensus } = sampleSnapshot();
   assert.ok(consensus);
   const [a, b, c, d] = IDS;
   const next: Observed = {
@@ -72,14 +72,14 @@ test('changes of leader, quorum, voters and genesis are events', () => {
 });
 
 test('an unreachable etcd removes no voters', () => {
-  const { consensus } = scene();
+  const { consensus } = sampleSnapshot();
   assert.ok(consensus);
   const silent: Observed = { ...BEFORE, consensus: { ...consensus, voters: [] } };
   assert.deepEqual([...told(silent), ...told(BEFORE, silent)], []);
 });
 
 test('taken and lost roles are events, also when the same holder takes its role again', () => {
-  const { registry } = scene();
+  const { registry } = sampleSnapshot();
   assert.ok(registry);
   const [, , c] = IDS;
   const again: Observed = {

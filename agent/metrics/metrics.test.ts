@@ -7,15 +7,15 @@ import { DEFAULT_SETTINGS } from '../config/settings.ts';
 import type { Controller, View } from '../engine/controller.ts';
 import type { Mesh, Resources } from '../engine/resources.ts';
 import { web } from '../host.ts';
-import { scene } from '../testing/snapshot.ts';
+import { sampleSnapshot } from '../testing/snapshot.ts';
 import { createMetrics } from './controller.ts';
 import { type Measured, renderMetrics } from './render.ts';
 
 const MEASURED: Measured = {
   state: 'ready',
   version: '1.0.0',
-  view: viewOf(scene(), 100_000, new Date(0)),
-  peers: scene().mesh?.peers ?? [],
+  view: viewOf(sampleSnapshot(), 100_000, new Date(0)),
+  peers: sampleSnapshot().mesh?.peers ?? [],
   events: 12,
   refusals: 14,
   process: { residentBytes: 70_000_000, cpuSeconds: 1.5 },

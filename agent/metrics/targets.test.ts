@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../api/view.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../config/settings.ts';
-import { IDS, scene } from '../testing/snapshot.ts';
+import { IDS, sampleSnapshot } from '../testing/snapshot.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
 import { scrapeTargets } from './targets.ts';
 
 const [, BETA, GAMMA] = IDS;
 
 test('Prometheus finds every agent and exporter, also of failed nodes, not of evicted ones', () => {
-  const { registry, ...others } = scene();
+  const { registry, ...others } = sampleSnapshot();
   assert.ok(registry);
   const labelled = { ...registry, evicted: [GAMMA], labels: { [BETA]: { bare: '' } } };
   const settings: Settings = {

@@ -6,7 +6,7 @@ import type { Resources } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
 import { createLog } from '../log.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { IDS, scene } from '../testing/snapshot.ts';
+import { IDS, sampleSnapshot } from '../testing/snapshot.ts';
 import { fakeUnits } from '../workloads/testing/fake-units.ts';
 import type { NodeUnit, NodeWorkload, Obstacle } from '../workloads/workload.ts';
 import { createEvery } from './every.ts';
@@ -37,7 +37,7 @@ function node(t: TestContext) {
       return [];
     },
   };
-  const resources: Partial<Resources> = { ...scene(), facts: factsWith({}) };
+  const resources: Partial<Resources> = { ...sampleSnapshot(), facts: factsWith({}) };
   const view: View = { get: (name) => resources[name], nudge: () => {} };
   let nowMs = 1_000_000;
   const log = createLog({ write: () => {} });

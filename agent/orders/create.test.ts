@@ -12,14 +12,14 @@ import { KEYS } from '../records/keys.ts';
 import type { RegisteredNode } from '../registry/registry.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { IDS, scene, sceneCard } from '../testing/snapshot.ts';
+import { IDS, sampleCard, sampleSnapshot } from '../testing/snapshot.ts';
 import { createOperations } from './create.ts';
 
 const FOUR = [1, 2, 3, 4].map((byte) => identityFromSeed(Buffer.alloc(32, byte), new Date(0)));
 
 /** As the node itself registers: its card names the mesh key of its identity, and is signed by it. */
 function registered(identity: Identity, index: number, more: Partial<Card> = {}): RegisteredNode {
-  const plain = JSON.parse(Buffer.from(sceneCard(index).body, 'base64').toString('utf8')) as Card;
+  const plain = JSON.parse(Buffer.from(sampleCard(index).body, 'base64').toString('utf8')) as Card;
   const meshKey = wireguardKeys(identity.seed).publicKey.toString('base64');
   const signed = makeCard({ ...plain, id: identity.id, meshKey, ...more }, identity, Buffer.alloc(32));
   return { id: identity.id, signed, registeredAt: '2026-01-01T00:00:00.000Z' };
@@ -33,7 +33,7 @@ function station(
   const { paths, put } = makeSandbox(t);
   put('state/identity.json', '{}');
   const etcd = createMemoryEtcd();
-  const world = scene();
+  const world = sampleSnapshot();
   const told: unknown[] = [];
   const operations = createOperations({
     etcd,

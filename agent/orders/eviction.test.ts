@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Called } from '../discovery/channel/types.ts';
 import type { Outcome, View } from '../engine/controller.ts';
-import { IDS, sceneCard } from '../testing/snapshot.ts';
+import { IDS, sampleCard } from '../testing/snapshot.ts';
 import { createEviction } from './eviction.ts';
 
 const [SELF, BETA, GAMMA, DELTA] = IDS;
@@ -15,7 +15,7 @@ const answered = (id: string) => ({ answer: { cards: [] }, peer: { id } }) as un
 /** A node that knows three others, two of them voters beside itself, and what each of them answers. */
 function node(quorum: boolean, evicted: readonly string[] = [], lastVoters = [SELF, BETA, GAMMA]) {
   const cards = [1, 2, 3].map((index) => {
-    const signed = sceneCard(index);
+    const signed = sampleCard(index);
     const card = JSON.parse(Buffer.from(signed.body, 'base64').toString('utf8'));
     return { card: { ...card, addresses: [IDS[index]] }, signed, hash: '' };
   });

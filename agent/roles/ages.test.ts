@@ -19,7 +19,7 @@ test('the age of a waiting role starts with its reason, whatever counts down mea
 });
 
 const SITUATION: Situation = {
-  ...{ me: 'A', may: true, quorum: true, tenure: 'idle', turnMs: 100, backoffUntilMs: 0 },
+  ...{ me: 'A', may: true, quorum: true, roleHold: 'idle', turnMs: 100, backoffUntilMs: 0 },
   ...{
     lastFault: undefined,
     lastTryMs: 0,

@@ -62,7 +62,7 @@ export function createRoles(deps: RolesDeps): RolesController {
   const { client, log, roles = ROLES, time = REAL_TIME } = deps;
   const instance = randomBytes(12).toString('hex');
   const stop = new AbortController();
-  let seats: readonly RoleWatch[] | undefined;
+  let watches: readonly RoleWatch[] | undefined;
   let following: Promise<void> | undefined;
   let resigned: Obstacle | undefined;
   /** UUID of the cluster in which the roles were taken. */
@@ -74,7 +74,7 @@ export function createRoles(deps: RolesDeps): RolesController {
 
   const keeperOf = (role: Role) => deps.states?.keeperOf(role);
 
-  const seatsFor = (world: World): readonly RoleWatch[] =>
+  const watchesFor = (world: World): readonly RoleWatch[] =>
     roles.map((role) =>
       createRoleWatch({
         role,
@@ -93,7 +93,10 @@ export function createRoles(deps: RolesDeps): RolesController {
   const resignAll = async (reason: string): Promise<void> => {
     resigned = { reason, endedBy: RESIGNED_ENDED_BY };
     const longestMs = Math.max(5_000, ...roles.map(({ stopMs }) => stopMs ?? 0)) * slack + 3_000;
-    const all = Promise.all([handover.abandon(), ...(seats ?? []).map((seat) => seat.tenure.resign(reason))]);
+    const all = Promise.all([
+      handover.abandon(),
+      ...(watches ?? []).map((watch) => watch.roleHold.resign(reason)),
+    ]);
     await settled(withDeadline(all, longestMs, time));
   };
 
@@ -105,33 +108,33 @@ export function createRoles(deps: RolesDeps): RolesController {
       nudge = view.nudge;
       await handover.begin();
       const { uuid } = view.get('consensus')?.genesis ?? {};
-      if ((seats ?? []).every(({ tenure }) => tenure.state === 'idle')) heldIn = uuid;
+      if ((watches ?? []).every(({ roleHold }) => roleHold.state === 'idle')) heldIn = uuid;
       const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
       const unset = unsetIn(view, roles);
       const isShown = ({ role }: RoleState) => !unset.includes(role);
       if (world === undefined) {
         // A node without identity or settings must not hold a role.
-        for (const seat of seats ?? []) void seat.tenure.resign('this node is no longer ready');
+        for (const watch of watches ?? []) void watch.roleHold.resign('this node is no longer ready');
         return { outputs: { roles: ages(unwanted(roles).filter(isShown), clock.monotonicMs()) } };
       }
       slack = world.slack;
       if (world.reachable) {
-        seats ??= seatsFor(world);
+        watches ??= watchesFor(world);
         following ??= followRoles(
           client,
           roles.map(({ name }) => name),
           time,
           stop.signal,
-          (name, key) => seats?.find((seat) => seat.role.name === name)?.see(key),
+          (name, key) => watches?.find((watch) => watch.role.name === name)?.see(key),
           log,
         );
       }
-      if (world.may === true && seats !== undefined) await handover.resume(seats, uuid);
+      if (world.may === true && watches !== undefined) await handover.resume(watches, uuid);
       const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
-      const results = (seats ?? []).map((seat) =>
-        unset.includes(seat.role.name)
-          ? seat.decide({ ...world, may: UNSET })
-          : seat.decide(seat.tenure.state === 'idle' ? forIdle : world),
+      const results = (watches ?? []).map((watch) =>
+        unset.includes(watch.role.name)
+          ? watch.decide({ ...world, may: UNSET })
+          : watch.decide(watch.roleHold.state === 'idle' ? forIdle : world),
       );
       for (const [index, { name }] of roles.entries()) {
         answer(name, world.moves[name], results[index]?.answer);
@@ -144,7 +147,7 @@ export function createRoles(deps: RolesDeps): RolesController {
     isIn: (cluster) => cluster === heldIn,
     close: async () => {
       const goesOn = resigned === undefined && deps.isRestarting?.();
-      const ending = goesOn ? handover.leave(seats ?? [], heldIn) : resignAll('the agent is stopping');
+      const ending = goesOn ? handover.leave(watches ?? [], heldIn) : resignAll('the agent is stopping');
       await settled(withDeadline(ending, CLOSE_MS, time));
       stop.abort();
       if (following !== undefined) await settled(withDeadline(following, 2_000, time));

@@ -66,7 +66,7 @@ function candidate(t: TestContext, endpoint: string, id: string) {
     running: [],
   };
   let runs = false;
-  const seat = createRoleWatch({
+  const watch = createRoleWatch({
     role: { name: 'page', placement: 'holder', units: () => [], health: async () => true },
     world,
     instance: id,
@@ -87,17 +87,17 @@ function candidate(t: TestContext, endpoint: string, id: string) {
       lease: async () => {},
     }),
   });
-  const following = followRoles(client, ['page'], time, stop.signal, (_role, key) => seat.see(key), QUIET);
-  const timer = setInterval(() => seat.decide(all), 20);
+  const following = followRoles(client, ['page'], time, stop.signal, (_role, key) => watch.see(key), QUIET);
+  const timer = setInterval(() => watch.decide(all), 20);
   const vanish = () => clearInterval(timer);
   t.after(async () => {
     vanish();
-    await seat.tenure.resign('the test ends');
+    await watch.roleHold.resign('the test ends');
     stop.abort();
     await client.close();
     await following;
   });
-  return { seat, client, vanish, runs: () => runs };
+  return { watch, client, vanish, runs: () => runs };
 }
 
 test('with real etcd, a role is taken, fenced, released within a second, and taken again', async (t) => {
@@ -107,14 +107,14 @@ test('with real etcd, a role is taken, fenced, released within a second, and tak
   t.after(() => mirror.close());
   await until(() => a.runs() || b.runs(), 'somebody holds the role');
   const [first, second] = a.runs() ? [a, b] : [b, a];
-  const fence = first.seat.tenure.fence ?? '';
+  const fence = first.watch.roleHold.fence ?? '';
   const holders = () => registryOf(mirror.entries?.values() ?? []).registry.holders;
   await until(() => holders()[0]?.fence === fence, 'the registry shows the holder');
   const put = [{ kind: 'put', key: '/clusteros/v1/x', value: 'first' }] as const;
   assert.equal((await fencedTxn(first.client, 'page', fence, put)).succeeded, true);
 
   const startedMs = clock.monotonicMs();
-  await first.seat.tenure.resign('the test says so');
+  await first.watch.roleHold.resign('the test says so');
   await until(() => second.runs(), 'the other holds it');
   t.diagnostic(`graceful hand-over: ${Math.round(clock.monotonicMs() - startedMs)} ms`);
   assert.ok(clock.monotonicMs() - startedMs < 1_000);
@@ -125,11 +125,11 @@ test('with real etcd, a role is taken, fenced, released within a second, and tak
   );
 
   // Etcd forgets the key under the holder: it stops at its next beat, and somebody holds the role again.
-  const later = second.seat.tenure.fence;
+  const later = second.watch.roleHold.fence;
   await first.client.delete('/clusteros/v1/roles/page');
   await until(
-    () => [first, second].some(({ seat }) => Number(seat.tenure.fence) > Number(later)),
-    'a new tenure',
+    () => [first, second].some(({ watch }) => Number(watch.roleHold.fence) > Number(later)),
+    'a new hold',
   );
   await until(() => [first, second].filter((one) => one.runs()).length === 1, 'one holder');
 });

@@ -13,7 +13,7 @@ async function restarted(t: TestContext) {
   const done: string[] = [];
   const roles = ['queue', 'busy'].map((name) => ({
     role: { name },
-    tenure: {
+    roleHold: {
       handOver: async () => (name === 'queue' ? LEFT : undefined),
       resign: async () => void done.push(`resign ${name}`),
       resume: ({ fence }: typeof LEFT) => void done.push(`resume ${name} ${fence}`),

@@ -20,7 +20,7 @@ const revision = z.string().regex(/^\d+$/);
 const schema = z.object({
   /** UUID: a fence means nothing in another cluster. */
   cluster: z.string(),
-  tenures: z.record(
+  roleHolds: z.record(
     z.string(),
     z.object({
       fence: revision,
@@ -36,7 +36,7 @@ type Left = z.infer<typeof schema>;
 
 interface Held {
   readonly role: { readonly name: string };
-  readonly tenure: Pick<RoleHold, 'handOver' | 'resume' | 'resign'>;
+  readonly roleHold: Pick<RoleHold, 'handOver' | 'resume' | 'resign'>;
 }
 
 interface Handover {
@@ -85,24 +85,25 @@ export function createHandover(
     async resume(roles, cluster) {
       if (pending === undefined) return;
       if (pending.cluster !== cluster) return await abandon();
-      for (const { role, tenure } of roles) {
-        const left = pending.tenures[role.name];
+      for (const { role, roleHold } of roles) {
+        const left = pending.roleHolds[role.name];
         if (left === undefined) continue;
         log.info('role resumed after a restart', { role: role.name, fence: left.fence });
-        tenure.resume(left);
+        roleHold.resume(left);
       }
       pending = undefined;
     },
     async leave(roles, cluster = '') {
-      const left: Left = pending ?? { cluster, tenures: {} };
+      const left: Left = pending ?? { cluster, roleHolds: {} };
       const resigning: Promise<void>[] = [];
-      const leaveOne = async ({ role, tenure }: Held) => {
-        const handed = await tenure.handOver();
-        if (handed === undefined) resigning.push(tenure.resign('the agent is restarting'));
-        else left.tenures[role.name] = handed;
+      const leaveOne = async ({ role, roleHold }: Held) => {
+        const handed = await roleHold.handOver();
+        if (handed === undefined) resigning.push(roleHold.resign('the agent is restarting'));
+        else left.roleHolds[role.name] = handed;
       };
       await Promise.all(roles.map(leaveOne));
-      if (Object.keys(left.tenures).length > 0) await files.writeVolatile(file, JSON.stringify(left), 0o600);
+      if (Object.keys(left.roleHolds).length > 0)
+        await files.writeVolatile(file, JSON.stringify(left), 0o600);
       await Promise.all(resigning);
     },
   };

@@ -10,7 +10,7 @@ export interface Situation {
   readonly may: true | Obstacle;
   /** etcd answers; without it a holder continues until its lease ends, and no other node starts. */
   readonly quorum: boolean;
-  readonly tenure: HoldState['state'];
+  readonly roleHold: HoldState['state'];
   readonly sighting: Sighting | undefined;
   readonly turnMs: number;
   /** Of our tenure. */
@@ -56,10 +56,10 @@ const NOT_READ: Obstacle = {
 
 /** What to do about one role. Pure. */
 export function planRole(it: Situation, nowMs: number): Decision {
-  if (it.tenure === 'stopping') return { act: 'none', state: 'stopping' };
-  if (it.tenure === 'taking') return { act: 'none', state: 'candidate' };
+  if (it.roleHold === 'stopping') return { act: 'none', state: 'stopping' };
+  if (it.roleHold === 'taking') return { act: 'none', state: 'candidate' };
   const isElsewhere = it.move !== undefined && it.move.to !== it.me && it.move.isAccepted;
-  if (it.tenure === 'holding') {
+  if (it.roleHold === 'holding') {
     if (it.may !== true) return { act: 'resign', state: 'stopping', ...it.may };
     return isElsewhere && !isLater(it.fence, it.move)
       ? { act: 'resign', state: 'stopping', ...MOVES }

@@ -33,7 +33,7 @@ export interface Held {
 }
 
 /** A tenure that goes on in the next run of the agent. */
-export interface Tenure extends Pick<Held, 'fence' | 'mod' | 'provenMs'> {
+export interface RunningHold extends Pick<Held, 'fence' | 'mod' | 'provenMs'> {
   readonly leaseMs: number;
 }
 
@@ -70,7 +70,7 @@ export type HoldEvent =
   /** The agent is about to restart: ask for this lease at once. */
   | { readonly kind: 'prolong'; readonly leaseMs: number }
   | { readonly kind: 'handed-over' }
-  | ({ readonly kind: 'resume' } & Tenure)
+  | ({ readonly kind: 'resume' } & RunningHold)
   /** Of a beat. */
   | ({ readonly kind: 'answer'; readonly sentMs: number } & BeatAnswer)
   | { readonly kind: 'no-answer' }

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timingOf } from './lease.ts';
 import type { HoldEvent } from './role-hold-state.ts';
-import { lookAgainMs, newHold, steadyTenure, stepHold } from './role-hold-step.ts';
+import { lookAgainMs, newHold, steadyHold, stepHold } from './role-hold-step.ts';
 
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 
 /** A tenure with a lease of 10 seconds, whose effects are the test's words. */
-function tenure() {
+function roleHold() {
   let it = newHold({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000 });
   const at = (nowMs: number, event: HoldEvent = { kind: 'time' }) => {
     const [next, ...actions] = stepHold(it, event, nowMs);
@@ -20,7 +20,7 @@ function tenure() {
     beat: (nowMs: number, ageMs = 10) =>
       at(nowMs, { kind: 'answer', isWritten: true, mod: `at ${nowMs}`, sentMs: nowMs - ageMs }),
     state: () => it.state,
-    steady: () => steadyTenure(it),
+    steady: () => steadyHold(it),
     /** The lease that the last beat said. */
     toldMs: () => it.terms.toldMs,
     lookMs: (nowMs: number) => lookAgainMs(it, nowMs),
@@ -32,20 +32,20 @@ function tenure() {
 }
 
 test('a role starts with its key, unless the answer to its creation was late', () => {
-  const { hold, state } = tenure();
+  const { hold, state } = roleHold();
   assert.deepEqual(hold(), [
     { kind: 'prove', fence: '7', endsMs: 9_000 },
     { kind: 'start', fence: '7', leaseMs: 10_000 },
   ]);
   assert.equal(state(), 'holding');
-  const late = tenure();
+  const late = roleHold();
   late.at(0, { kind: 'take' });
   const actions = late.at(7_000, { kind: 'taken', fence: '7', sentMs: 0 });
   assert.deepEqual([actions, late.state()], [[{ kind: 'release', fence: '7' }], 'idle']);
 });
 
 test('one beat follows another, and one that was lost is repeated on what it wrote', () => {
-  const { at, beat, hold, lookMs } = tenure();
+  const { at, beat, hold, lookMs } = roleHold();
   hold();
   assert.equal(lookMs(1_900), 2_010);
   assert.deepEqual(at(2_010), [{ kind: 'beat', fence: '7', mod: '7' }]);
@@ -58,7 +58,7 @@ test('one beat follows another, and one that was lost is repeated on what it wro
 });
 
 test('a stop becomes shorter when the lease ends, and immediate once another node has the role', () => {
-  const { at, hold, state } = tenure();
+  const { at, hold, state } = roleHold();
   hold();
   at(20, { kind: 'started' });
   at(30, { kind: 'health', health: true });
@@ -79,7 +79,7 @@ test('a stop becomes shorter when the lease ends, and immediate once another nod
 });
 
 test('the key stays until nothing is left, also of a start that ended after the stop', () => {
-  const { at, hold } = tenure();
+  const { at, hold } = roleHold();
   hold();
   at(100, { kind: 'resign', reason: 'the test says so' });
   assert.deepEqual(at(200, { kind: 'stopped', why: 'order', isGone: true }), []);
@@ -91,7 +91,7 @@ test('the key stays until nothing is left, also of a start that ended after the 
 });
 
 test('a role counts as failed after three checks, and not while it may still be starting', () => {
-  const { at, beat, hold } = tenure();
+  const { at, beat, hold } = roleHold();
   hold();
   assert.deepEqual(at(1_000, { kind: 'started' }), [{ kind: 'check', limitMs: 4_000 }]);
   const stops: number[] = [];
@@ -104,7 +104,7 @@ test('a role counts as failed after three checks, and not while it may still be 
 });
 
 test('a shorter lease holds at once, and the key says it once all earlier promises are over', () => {
-  const { at, beat, hold, toldMs } = tenure();
+  const { at, beat, hold, toldMs } = roleHold();
   hold();
   at(100, { kind: 'pace', pace: { timing: timingOf(4), slack: 1 } });
   at(2_010);
@@ -127,7 +127,7 @@ test('a shorter lease holds at once, and the key says it once all earlier promis
 const LEFT = { fence: '7', mod: '7', provenMs: 0, leaseMs: 10_000 };
 
 test('only a role that works is handed over, and its key is left alone afterwards', () => {
-  const { at, hold, steady } = tenure();
+  const { at, hold, steady } = roleHold();
   hold();
   assert.equal(steady(), undefined);
   at(20, { kind: 'started' });
@@ -138,7 +138,7 @@ test('only a role that works is handed over, and its key is left alone afterward
 });
 
 test('a resumed role beats at once, and has the lease of before the restart', () => {
-  const { at } = tenure();
+  const { at } = roleHold();
   at(0, { kind: 'pace', pace: { timing: timingOf(30), slack: 1 } });
   assert.deepEqual(at(6_900, { kind: 'resume', ...LEFT }), [
     { kind: 'prove', fence: '7', endsMs: 9_000 },
@@ -148,13 +148,13 @@ test('a resumed role beats at once, and has the lease of before the restart', ()
 });
 
 test('a role that is resumed too late stops within the rest of its lease', () => {
-  assert.deepEqual(tenure().at(7_000, { kind: 'resume', ...LEFT }), [
+  assert.deepEqual(roleHold().at(7_000, { kind: 'resume', ...LEFT }), [
     { kind: 'stop', why: 'late', deadlineMs: 2_000 },
   ]);
 });
 
 test('the longer lease for a restart counts once etcd has it', () => {
-  const { at, beat, hold, steady } = tenure();
+  const { at, beat, hold, steady } = roleHold();
   hold();
   at(20, { kind: 'started' });
   assert.deepEqual(at(30, { kind: 'prolong', leaseMs: 30_000 }), [{ kind: 'beat', fence: '7', mod: '7' }]);

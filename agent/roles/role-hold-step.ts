@@ -1,5 +1,13 @@
 import { phaseOf, timingOf } from './lease.ts';
-import type { Cause, Held, HoldAction, HoldEvent, HoldState, Limits, Tenure } from './role-hold-state.ts';
+import type {
+  Cause,
+  Held,
+  HoldAction,
+  HoldEvent,
+  HoldState,
+  Limits,
+  RunningHold,
+} from './role-hold-state.ts';
 import { abide, announce, newTerms, type Pace } from './terms.ts';
 
 type Step = readonly [HoldState, ...HoldAction[]];
@@ -41,7 +49,7 @@ export function lookAgainMs({ held, terms }: HoldState, nowMs: number): number {
 }
 
 /** Undefined while the role starts, fails or stops, and while its lease changes. Pure. */
-export function steadyTenure({ held, terms }: HoldState): Tenure | undefined {
+export function steadyHold({ held, terms }: HoldState): RunningHold | undefined {
   const { leaseMs } = terms.timing;
   if (held?.health?.failures !== 0 || held.ending !== undefined || terms.toldMs !== leaseMs) return undefined;
   return { fence: held.fence, mod: held.mod, provenMs: held.provenMs, leaseMs };
@@ -85,7 +93,7 @@ function begin(it: HoldState, fence: string, sentMs: number, nowMs: number): Ste
 }
 
 /** The lease is that of the last beat before the restart. One that is over ends like any late tenure. */
-function resume(it: HoldState, { fence, mod, provenMs, leaseMs }: Tenure, nowMs: number): Step {
+function resume(it: HoldState, { fence, mod, provenMs, leaseMs }: RunningHold, nowMs: number): Step {
   const timing = timingOf(leaseMs / 1000);
   const terms = { ...newTerms({ timing, slack: it.terms.slack }), wanted: it.terms.wanted };
   const held: Held = { fence, mod, provenMs, beat: nowMs, isBusy: false };

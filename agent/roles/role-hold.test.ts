@@ -58,7 +58,7 @@ test('a released role is held elsewhere within a second of its stop', async () =
   const startMs = network.time.nowMs();
   let stoppedMs = 0;
   let heldMs = 0;
-  void holder.seat?.tenure.resign('the test says so');
+  void holder.watch?.roleHold.resign('the test says so');
   await network.time.run(startMs + 20_000, () => {
     if (!holder.unitRuns) stoppedMs ||= network.time.nowMs();
     if (network.active().some((machine) => machine !== holder)) heldMs ||= network.time.nowMs();
@@ -109,7 +109,7 @@ test('a start that fails because of etcd does not count against the node', async
     const host = newHost();
     const path = { cut: false, calm: true, delay: () => 5, lost: () => false };
     let end = '';
-    const tenure = createRoleHold({
+    const roleHold = createRoleHold({
       role: 'page',
       client: createFakeEtcd(time).client(host, path),
       time: time.on(host, 1),
@@ -131,7 +131,7 @@ test('a start that fails because of etcd does not count against the node', async
         end = how;
       },
     });
-    void tenure.take(undefined);
+    void roleHold.take(undefined);
     await time.run(5_000, () => {});
     return end;
   };
@@ -177,7 +177,7 @@ const SITUATION: Situation = {
   me: 'A',
   may: true,
   quorum: true,
-  tenure: 'idle',
+  roleHold: 'idle',
   sighting: { key: undefined, sinceMs: 0 },
   turnMs: 0,
   backoffUntilMs: 0,
@@ -192,16 +192,20 @@ const MESH_DOWN = { reason: 'the mesh is not up', endedBy: 'somebody mends it' }
 test('a node that may not hold a role says why, and releases it', () => {
   const decision = planRole({ ...SITUATION, may: MESH_DOWN }, 5);
   assert.deepEqual(decision, { act: 'none', state: 'waiting', ...MESH_DOWN });
-  assert.equal(planRole({ ...SITUATION, may: MESH_DOWN, tenure: 'holding' }, 5).act, 'resign');
+  assert.equal(planRole({ ...SITUATION, may: MESH_DOWN, roleHold: 'holding' }, 5).act, 'resign');
 });
 
 test('a holder waits until the target of a move accepts, and no other node takes the role', () => {
   const move = (to: string, isAccepted: boolean, more: Partial<Situation> = {}) =>
     planRole({ ...SITUATION, turnMs: 300, move: { to, revision: '9', isAccepted }, ...more }, 1_000);
-  assert.equal(move('B', false, { tenure: 'holding' }).act, 'none');
-  assert.equal(move('B', true, { tenure: 'holding', fence: '8' }).act, 'resign');
-  assert.equal(move('B', true, { tenure: 'holding', fence: '10' }).act, 'none', 'the other did not take it');
-  assert.equal(move('A', true, { tenure: 'holding' }).act, 'none', 'it is here already');
+  assert.equal(move('B', false, { roleHold: 'holding' }).act, 'none');
+  assert.equal(move('B', true, { roleHold: 'holding', fence: '8' }).act, 'resign');
+  assert.equal(
+    move('B', true, { roleHold: 'holding', fence: '10' }).act,
+    'none',
+    'the other did not take it',
+  );
+  assert.equal(move('A', true, { roleHold: 'holding' }).act, 'none', 'it is here already');
   const free = { sighting: { key: undefined, sinceMs: 900 } };
   assert.equal(move('A', true, free).act, 'take', 'at once, whatever its turn');
   const other = move('B', true, free);
@@ -217,7 +221,7 @@ test('a holder waits until the target of a move accepts, and no other node takes
 });
 
 test('without a quorum, a holder continues until its lease ends, and no node starts', () => {
-  assert.equal(planRole({ ...SITUATION, quorum: false, tenure: 'holding' }, 5).state, 'holding');
+  assert.equal(planRole({ ...SITUATION, quorum: false, roleHold: 'holding' }, 5).state, 'holding');
   assert.match(planRole({ ...SITUATION, quorum: false }, 5).reason ?? '', /quorum/);
 });
 

@@ -1,7 +1,7 @@
 import { isOutside, settled, textOf, withDeadline } from './deadline.ts';
 import type { SeenKey } from './lease.ts';
-import type { Cause, HoldAction, HoldEvent, HoldState, Limits, Tenure } from './role-hold-state.ts';
-import { lookAgainMs, mayAct, newHold, steadyTenure, stepHold } from './role-hold-step.ts';
+import type { Cause, HoldAction, HoldEvent, HoldState, Limits, RunningHold } from './role-hold-state.ts';
+import { lookAgainMs, mayAct, newHold, steadyHold, stepHold } from './role-hold-step.ts';
 import { createRoleKey, type RoleKey, type RoleKeyDeps } from './role-key.ts';
 import type { Pace } from './terms.ts';
 
@@ -37,7 +37,7 @@ interface HoldDeps extends RoleKeyDeps, Limits {
   readonly ended: (reason: string, how: Cause['end']) => void;
 }
 
-type HandedOver = Tenure & Pick<RoleKey, 'since'>;
+type HandedOver = RunningHold & Pick<RoleKey, 'since'>;
 
 export interface RoleHold {
   readonly state: HoldState['state'];
@@ -50,7 +50,7 @@ export interface RoleHold {
   resign(reason: string): Promise<void>;
   /** Leave the role running for the next run of the agent. @returns undefined when it cannot be: resign then */
   handOver(): Promise<HandedOver | undefined>;
-  resume(tenure: HandedOver): void;
+  resume(roleHold: HandedOver): void;
   /** The key as a watch shows it: a later holder's ends this tenure at once, this node's own leftover is removed. */
   witness(key: SeenKey | undefined): void;
 }
@@ -119,17 +119,17 @@ export function createRoleHold(deps: HoldDeps): RoleHold {
     async handOver() {
       const leaseMs = Math.max(RESTART_LEASE_MS, it.terms.toldMs);
       happen({ kind: 'prolong', leaseMs });
-      const isProlonged = () => steadyTenure(it)?.leaseMs === leaseMs;
+      const isProlonged = () => steadyHold(it)?.leaseMs === leaseMs;
       const untilMs = time.nowMs() + HAND_OVER_MS;
       while (it.state === 'holding' && !isProlonged() && time.nowMs() < untilMs) await time.pause(20);
       const isReady = isProlonged() && (await deps.effects.handOver?.(HAND_OVER_MS));
-      const tenure = isReady ? steadyTenure(it) : undefined;
-      if (tenure !== undefined) happen({ kind: 'handed-over' });
-      return tenure && { ...tenure, since: key.since };
+      const roleHold = isReady ? steadyHold(it) : undefined;
+      if (roleHold !== undefined) happen({ kind: 'handed-over' });
+      return roleHold && { ...roleHold, since: key.since };
     },
-    resume({ since, ...tenure }) {
+    resume({ since, ...roleHold }) {
       key.since = since;
-      happen({ kind: 'resume', ...tenure });
+      happen({ kind: 'resume', ...roleHold });
       void watchClock();
     },
     witness: (seen) => {

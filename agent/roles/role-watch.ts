@@ -45,7 +45,7 @@ interface RoleOutcome {
 /** One role as one node sees it: what it knows of the key, its own tenure, its faults. */
 export interface RoleWatch {
   readonly role: Role;
-  readonly tenure: RoleHold;
+  readonly roleHold: RoleHold;
   see(key: SeenKey | undefined): void;
   decide(world: World): RoleOutcome;
 }
@@ -63,7 +63,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   let lastTryMs = Number.NEGATIVE_INFINITY;
   let restUntilMs = Number.NEGATIVE_INFINITY;
 
-  const tenure = createRoleHold({
+  const roleHold = createRoleHold({
     role: role.name,
     client,
     time,
@@ -87,18 +87,18 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   });
 
   const see = (key: SeenKey | undefined) => {
-    const isNews = tenure.state !== 'idle' || !isBeat(sighting?.key, key);
+    const isNews = roleHold.state !== 'idle' || !isBeat(sighting?.key, key);
     sighting = sighted(sighting, key, time.nowMs());
     former = key?.id ?? former;
-    tenure.witness(key);
+    roleHold.witness(key);
     if (isNews) changed();
   };
 
   const attempt = async (silent: SeenKey | undefined): Promise<void> => {
     lastTryMs = time.nowMs();
-    await tenure.take(silent);
-    if (tenure.state === 'holding') {
-      log.info('role held here', { role: role.name, fence: tenure.fence });
+    await roleHold.take(silent);
+    if (roleHold.state === 'holding') {
+      log.info('role held here', { role: role.name, fence: roleHold.fence });
     } else {
       // The watch may be behind: read the key itself, so that it counts as seen now.
       await settled(withDeadline(readRole(client, role.name).then(see), timing.callMs, time));
@@ -107,23 +107,23 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
 
   return {
     role,
-    tenure,
+    roleHold,
     see,
     decide(now) {
       const nowMs = time.nowMs();
       const pace = paceOf(now, deps.timing);
       timing = pace.timing;
-      tenure.adapt(pace);
-      const may = mayRun(role, now, tenure.state === 'idle');
+      roleHold.adapt(pace);
+      const may = mayRun(role, now, roleHold.state === 'idle');
       const move = now.moves[role.name];
       const decision = planRole(
         {
           me: now.me,
           may,
           quorum: now.quorum,
-          tenure: tenure.state,
+          roleHold: roleHold.state,
           sighting,
-          fence: tenure.fence,
+          fence: roleHold.fence,
           move: move && { to: move.to, revision: move.revision, isAccepted: move.answer === 'ready' },
           turnMs: delayMs(role, now, former),
           backoffUntilMs,
@@ -135,9 +135,9 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
         nowMs,
       );
       if (decision.act === 'take') void attempt(decision.silent);
-      if (decision.act === 'resign') void tenure.resign(decision.reason ?? 'it may no longer run here');
+      if (decision.act === 'resign') void roleHold.resign(decision.reason ?? 'it may no longer run here');
       return {
-        state: stateOf(role, decision, tenure, now.me, address),
+        state: stateOf(role, decision, roleHold, now.me, address),
         ...(move?.to === now.me && move.answer === undefined ? { answer: answerOf(may, decision) } : {}),
         conditions: conditionsOf(role.name, decision),
         againMs: decision.atMs === undefined ? 30_000 : Math.max(10, decision.atMs - nowMs),
@@ -161,16 +161,16 @@ function isBeat(before: SeenKey | undefined, key: SeenKey | undefined): boolean 
 function stateOf(
   role: Role,
   { state, reason, endedBy }: Decision,
-  tenure: RoleHold,
+  roleHold: RoleHold,
   me: string,
   address: string | undefined,
 ): RoleState {
-  const ours = tenure.state === 'holding' || tenure.state === 'stopping';
+  const ours = roleHold.state === 'holding' || roleHold.state === 'stopping';
   return {
     role: role.name,
     state,
     ...(reason === undefined ? {} : { reason, endedBy }),
-    ...(ours ? { holder: me, fence: tenure.fence, ...(address === undefined ? {} : { address }) } : {}),
+    ...(ours ? { holder: me, fence: roleHold.fence, ...(address === undefined ? {} : { address }) } : {}),
   };
 }
 

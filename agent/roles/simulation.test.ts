@@ -20,7 +20,7 @@ interface Result {
   /** Two units at one instant, if that happened. */
   readonly overlap: string | undefined;
   readonly heldAtEnd: boolean;
-  readonly tenures: number;
+  readonly roleHolds: number;
 }
 
 async function runSchedule(
@@ -32,14 +32,14 @@ async function runSchedule(
   const { next: random } = randomFrom(seed * 2654435761);
   const network = simulateNetwork({ count: 5, random, guarded, ...(timing === undefined ? {} : { timing }) });
   let overlap: string | undefined;
-  let tenures = 0;
+  let roleHolds = 0;
   let last: Machine | undefined;
   const check = () => {
     const active = network.active();
     if (active.length > 1) overlap ??= `${active.map(({ id }) => id.at(-1))} at ${network.time.nowMs()} ms`;
     if (active[0] !== undefined && active[0] !== last) {
       last = active[0];
-      tenures += 1;
+      roleHolds += 1;
     }
   };
   const trouble = () => {
@@ -60,7 +60,7 @@ async function runSchedule(
     Object.assign(machine.path, { cut: false, calm: true });
   }
   await network.time.run(TROUBLE_MS + PEACE_MS, check);
-  return { overlap, heldAtEnd: network.active().length === 1, tenures };
+  return { overlap, heldAtEnd: network.active().length === 1, roleHolds };
 }
 
 function pick<T>(list: readonly T[], random: () => number): T {
@@ -77,31 +77,31 @@ function disturb(network: SimulatedNetwork, random: () => number): void {
   else if (choice === 3) machine.sleep('machine', random() * 20_000);
   else if (choice === 4) machine.crash(500 + random() * 5_000);
   else if (choice === 5) machine.healthy = !machine.healthy;
-  else void machine.seat?.tenure.resign('the test says so');
+  else void machine.watch?.roleHold.resign('the test says so');
 }
 
 test(`${SCHEDULES} schedules of failures never give two holders, and leave one at the end`, async (t) => {
-  let tenures = 0;
+  let roleHolds = 0;
   for (let seed = 1; seed <= SCHEDULES; seed += 1) {
     const result = await runSchedule(seed);
     assert.equal(result.overlap, undefined, `seed ${seed}: two holders`);
     assert.ok(result.heldAtEnd, `seed ${seed}: nobody holds the role in the end`);
-    tenures += result.tenures;
+    roleHolds += result.roleHolds;
   }
-  t.diagnostic(`${tenures} tenures`);
-  assert.ok(tenures > SCHEDULES * 2, `${tenures} tenures: too few hand-overs to prove anything`);
+  t.diagnostic(`${roleHolds} holds`);
+  assert.ok(roleHolds > SCHEDULES * 2, `${roleHolds} holds: too few hand-overs to prove anything`);
 });
 
 test('schedules of failures with changing leases never give two holders', async (t) => {
-  let tenures = 0;
+  let roleHolds = 0;
   for (let seed = 1; seed <= CHANGING; seed += 1) {
     const result = await runSchedule(seed, undefined, true, true);
     assert.equal(result.overlap, undefined, `seed ${seed}: two holders`);
     assert.ok(result.heldAtEnd, `seed ${seed}: nobody holds the role in the end`);
-    tenures += result.tenures;
+    roleHolds += result.roleHolds;
   }
-  t.diagnostic(`${tenures} tenures`);
-  assert.ok(tenures > CHANGING, `${tenures} tenures: too few hand-overs to prove anything`);
+  t.diagnostic(`${roleHolds} holds`);
+  assert.ok(roleHolds > CHANGING, `${roleHolds} holds: too few hand-overs to prove anything`);
 });
 
 /** How many of some schedules have two holders with a rule taken away. */

@@ -13,7 +13,7 @@ export const IDS = ['A', 'B', 'C', 'D'].map((letter) => letter.repeat(43)) as [
 export const NAMES = ['alpha', 'beta', 'gamma', 'delta'] as const;
 
 /** A card with a signature that nobody could verify: for what only displays. */
-export function sceneCard(index: number, more: Partial<Card> = {}): SignedCard {
+export function sampleCard(index: number, more: Partial<Card> = {}): SignedCard {
   const card: Card = {
     version: 1,
     id: IDS[index] ?? '',
@@ -29,7 +29,7 @@ export function sceneCard(index: number, more: Partial<Card> = {}): SignedCard {
   return { body: Buffer.from(JSON.stringify(card)).toString('base64'), signature: '', mac: '' };
 }
 
-export function sceneMember(index: number, status: Member['status'] = 'alive', sinceMs = 0): Member {
+export function sampleMember(index: number, status: Member['status'] = 'alive', sinceMs = 0): Member {
   return {
     id: IDS[index] ?? '',
     address: `192.168.1.${index + 1}`,
@@ -41,18 +41,18 @@ export function sceneMember(index: number, status: Member['status'] = 'alive', s
 }
 
 /** Four registered nodes, as alpha sees them at monotonic 100,000 ms: three voters, delta has failed. */
-export function scene(): ClusterSnapshot {
+export function sampleSnapshot(): ClusterSnapshot {
   const [a, b, c, d] = IDS;
   return {
-    ownCard: sceneCard(0),
+    ownCard: sampleCard(0),
     gossip: {
       running: true,
       advertise: '192.168.1.1',
       members: [
-        sceneMember(0),
-        sceneMember(1),
-        sceneMember(2, 'alive', 40_000),
-        sceneMember(3, 'failed', 95_000),
+        sampleMember(0),
+        sampleMember(1),
+        sampleMember(2, 'alive', 40_000),
+        sampleMember(3, 'failed', 95_000),
       ],
     },
     mesh: {
@@ -95,7 +95,7 @@ export function scene(): ClusterSnapshot {
     registry: {
       nodes: [0, 1, 2, 3].map((index) => ({
         id: IDS[index] ?? '',
-        signed: sceneCard(index),
+        signed: sampleCard(index),
         registeredAt: '2026-01-01T00:00:00.000Z',
       })),
       addresses: {},

@@ -9,13 +9,13 @@ import {
   handOversIn,
   largestGapMs,
   overlapsIn,
-  type Tenure,
-  tenuresIn,
+  type RoleHold,
+  roleHoldsIn,
 } from './role-holds.ts';
 import { eventually } from './waits.ts';
 
 interface FencingReport {
-  readonly tenures: readonly Tenure[];
+  readonly tenures: readonly RoleHold[];
   /** By the page itself: listening or answering. */
   readonly handOvers: readonly HandOver[];
   readonly largestGapMs: number;
@@ -62,7 +62,8 @@ export async function watchFencing(machines: readonly Machine[]): Promise<Fencin
           text: await machine.readText(`${folder}/journal`),
         })),
       );
-      const of = (signs: string) => journals.flatMap(({ machine, text }) => tenuresIn(machine, text, signs));
+      const of = (signs: string) =>
+        journals.flatMap(({ machine, text }) => roleHoldsIn(machine, text, signs));
       const tenures = of('alp').toSorted((a, b) => a.fromMs - b.fromMs);
       const shown = tenures.map(
         ({ machine, fromMs, toMs }) => `${machine} ${fromMs.toFixed(0)}-${toMs.toFixed(0)}`,

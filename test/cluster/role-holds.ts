@@ -1,7 +1,7 @@
 /** What the journals of the fencing test say: who held the role when. Pure. */
 
 /** A time in which a machine was seen with the role at every look. */
-export interface Tenure {
+export interface RoleHold {
   readonly machine: string;
   /** ms, CLOCK_MONOTONIC. */
   readonly fromMs: number;
@@ -23,8 +23,8 @@ const BLIND_MS = 500;
  * @param signs which of `a` (address), `l` (listens), `p` (answers) make a holder
  * @param journal lines `NS GAP STATE`
  */
-export function tenuresIn(machine: string, journal: string, signs: string): Tenure[] {
-  const tenures: Tenure[] = [];
+export function roleHoldsIn(machine: string, journal: string, signs: string): RoleHold[] {
+  const tenures: RoleHold[] = [];
   let current: { fromMs: number; toMs: number } | undefined;
   const end = () => {
     if (current !== undefined) tenures.push({ machine, ...current });
@@ -47,7 +47,7 @@ export function tenuresIn(machine: string, journal: string, signs: string): Tenu
 }
 
 /** Each pair of machines that held the role at one instant. */
-export function overlapsIn(tenures: readonly Tenure[]): string[] {
+export function overlapsIn(tenures: readonly RoleHold[]): string[] {
   const ordered = tenures.toSorted((a, b) => a.fromMs - b.fromMs);
   return ordered.flatMap((first, index) =>
     ordered
@@ -60,10 +60,10 @@ export function overlapsIn(tenures: readonly Tenure[]): string[] {
   );
 }
 
-export function handOversIn(tenures: readonly Tenure[]): HandOver[] {
+export function handOversIn(tenures: readonly RoleHold[]): HandOver[] {
   const ordered = tenures.toSorted((a, b) => a.fromMs - b.fromMs);
   return ordered.slice(1).flatMap((next, index) => {
-    const last = ordered[index] as Tenure;
+    const last = ordered[index] as RoleHold;
     if (last.machine === next.machine) return [];
     return [{ from: last.machine, to: next.machine, apartMs: next.fromMs - last.toMs }];
   });

@@ -10,7 +10,7 @@ import type { World } from '../world.ts';
 import { createFakeEtcd, type FakeEtcd, type Path } from './fake-etcd.ts';
 import { createVirtualTime, type Host, newHost, type VirtualTime } from './virtual-time.ts';
 
-/** Candidates for one role around one etcd, in virtual time, with the real seats and tenures. */
+/** Candidates for one role around one etcd, in virtual time, with the real watches and tenures. */
 export interface SimulatedNetwork {
   readonly time: VirtualTime;
   readonly etcd: FakeEtcd;
@@ -24,7 +24,7 @@ export interface SimulatedNetwork {
 export interface Machine {
   readonly id: string;
   readonly path: Path;
-  readonly seat: RoleWatch | undefined;
+  readonly watch: RoleWatch | undefined;
   readonly unitRuns: boolean;
   healthy: boolean;
   /** The agent dies with its unit, and another begins after a while. */
@@ -84,7 +84,7 @@ function createMachine(
   /** The clocks of two machines differ by less than a tenth. */
   const rate = 0.96 + random() * 0.08;
   let host: Host = newHost();
-  let seat: RoleWatch | undefined;
+  let watch: RoleWatch | undefined;
   let ring = () => {};
   let [unitRuns, frozen, endsMs, runs] = [false, false, 0, 0];
   const path: Path = {
@@ -153,7 +153,7 @@ function createMachine(
       changed: () => bell.abort(),
       ...(timing === undefined ? {} : { timing }),
     });
-    seat = mine;
+    watch = mine;
     ring = () => bell.abort();
     const client = etcd.client(own, path);
     void followRoles(
@@ -184,8 +184,8 @@ function createMachine(
     id,
     path,
     healthy: true,
-    get seat() {
-      return seat;
+    get watch() {
+      return watch;
     },
     get unitRuns() {
       return unitRuns;
@@ -205,7 +205,7 @@ function createMachine(
       if (host.gone) return;
       host.gone = true;
       host.asleep = false;
-      [unitRuns, frozen, seat] = [false, false, undefined];
+      [unitRuns, frozen, watch] = [false, false, undefined];
       time.after(backAfterMs, boot);
     },
     sleep: (what: 'agent' | 'machine', ms: number) => {

@@ -1,5 +1,5 @@
-import { digestOfConfig } from '../../engine/child-units.ts';
 import * as path from 'node:path';
+import { digestOfConfig } from '../../engine/child-units.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
 import { clock, files, web } from '../../host.ts';
 import { createAccess, HUB_ACCESS } from '../k3s/access.ts';
@@ -54,7 +54,7 @@ export function createJupyterhub(): Role {
         // -I: nothing of a user's own, nor of the folder that it starts in.
         argv: [PYTHON, '-I', '-m', 'jupyterhub', `--config=${CONFIG}`],
         // A restart of the agent applies new settings.
- configDigest: digestOfConfig(context.fence, JSON.stringify(settingsOf(context) ?? {})),
+        configDigest: digestOfConfig(context.fence, JSON.stringify(settingsOf(context) ?? {})),
       },
     ],
     async tend(context, signal) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Resources } from '../../engine/resources.ts';
-import { IDS, NAMES, scene } from '../../testing/snapshot.ts';
+import { IDS, NAMES, sampleSnapshot } from '../../testing/snapshot.ts';
 import type { RoleContext } from '../workload.ts';
 import { createK3sApi } from './api.ts';
 import type { Kube } from './kube.ts';
@@ -13,7 +13,7 @@ test('the holder of the API adds servers, sets labels, and counts servers that h
     servers: { [alpha]: '1'.repeat(16) },
     begun: true,
   });
-  const base = scene();
+  const base = sampleSnapshot();
   const registry = { ...base.registry, kept: { 'k3s-server': { value, revision: '7' } } };
   const seen = {
     ...base,

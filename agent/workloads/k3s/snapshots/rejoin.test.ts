@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
 import { randomFrom } from '../../../testing/random.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
-import { IDS, scene, sceneCard } from '../../../testing/snapshot.ts';
+import { IDS, sampleCard, sampleSnapshot } from '../../../testing/snapshot.ts';
 import type { NodeContext, NodeUnit } from '../../workload.ts';
 import type { Kube } from '../kube.ts';
 import { readMembership } from '../membership.ts';
@@ -14,7 +14,7 @@ import { restore } from './restore.ts';
 
 /** The agents of the servers, with one record in etcd; k3s itself is a list of those whose API is ready. */
 function servers(t: TestContext) {
-  const world = scene();
+  const world = sampleSnapshot();
   let record: { value: string; revision: string } | undefined;
   const ready = new Set<string>();
   const keep = async (_workload: string, value: unknown, revision: string) => {
@@ -27,7 +27,7 @@ function servers(t: TestContext) {
     put('state/identity.json', '');
     const seen = { record };
     const get = ((name: string) => {
-      if (name === 'ownCard') return sceneCard(index);
+      if (name === 'ownCard') return sampleCard(index);
       if (name === 'registry')
         return { ...world.registry, kept: seen.record && { 'k3s-server': seen.record } };
       if (name === 'workloads')

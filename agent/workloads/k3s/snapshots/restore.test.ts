@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import type { View } from '../../../engine/controller.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
-import { IDS, scene } from '../../../testing/snapshot.ts';
+import { IDS, sampleSnapshot } from '../../../testing/snapshot.ts';
 import { keepMembership, readMembership } from '../membership.ts';
 import type { Seats } from '../seats.ts';
 import { keepersAmong } from './keepers.ts';
@@ -23,7 +23,7 @@ function station(t: TestContext, servers: readonly string[], { isKept = true, ho
   const { paths, put } = makeSandbox(t);
   const seats = { cluster: CLUSTER, servers: Object.fromEntries(servers.map((id) => [id, '0'.repeat(16)])) };
   const value = JSON.stringify({ ...seats, begun: true } satisfies Seats);
-  const world = scene();
+  const world = sampleSnapshot();
   assert.ok(world.registry);
   const registry = { ...world.registry, kept: { 'k3s-server': { value, revision: '7' } } };
   world.workloads = [{ name: 'k3s-server', state: 'running', sinceMs: 0 }];
