@@ -24,7 +24,7 @@ export function checkSeed(input: SeedInput): string[] {
 }
 
 /** RFC 1123 label. */
-function checkHostname(name: string): string[] {
+export function checkHostname(name: string): string[] {
   return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)
     ? []
     : [`host name ${shown(name)}: expected lowercase letters, digits and inner dashes, 63 at most`];

@@ -18,11 +18,18 @@ key=/etc/ssh/ssh_host_ed25519_key
 [ -s "$key.pub" ] && ssh-keygen -y -f "$key" >/dev/null 2>&1 && exit 0
 work=$(mktemp -d /etc/ssh/.host-key.XXXXXX)
 trap 'rm -rf "$work"' EXIT
-ssh-keygen -q -t ed25519 -N '' -C '' -f "$work/key"
+# A machine that was installed by SSH keeps the key that it had.
+before=/var/lib/clusteros/ssh-host-key
+if [ -s $before ] && ssh-keygen -y -f $before >"$work/key.pub"; then
+  cp $before "$work/key"
+else
+  ssh-keygen -q -t ed25519 -N '' -C '' -f "$work/key"
+fi
 sync "$work/key" "$work/key.pub"
 mv "$work/key.pub" "$key.pub"
 mv "$work/key" "$key"
 sync /etc/ssh
+rm -f $before
 `,
   },
   {

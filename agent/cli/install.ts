@@ -8,6 +8,7 @@ interface InstallFlags extends Options {
   readonly source: string;
   readonly medium?: string;
   readonly consoles?: boolean;
+  readonly hostKey?: string;
   readonly loop?: string;
 }
 
@@ -85,6 +86,7 @@ async function once(
   const result = await install({
     source: flags.source,
     medium: flags.medium === undefined ? [] : flags.medium.split(','),
+    hostKey: flags.hostKey,
     paths,
     asker,
     signal: stop ?? (flags.loop === undefined ? processes.stopSignal() : undefined),

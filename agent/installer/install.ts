@@ -24,6 +24,8 @@ interface InstallOptions {
   readonly source: string;
   /** What the live system runs from: paths of devices. */
   readonly medium: readonly string[];
+  /** A file: the SSH host key by which others know this machine. */
+  readonly hostKey?: string | undefined;
   readonly paths: Paths;
   readonly say: (line: string) => void;
   /** A line that replaces the one before it. */
@@ -84,7 +86,13 @@ async function moveSeed(options: InstallOptions, disk: Disk, image: InstallImage
   const report = { version: 1, name: image.name, disk: disk.path, at: clock.wallClock().toISOString() };
   options.sayProgress('Moving the seed');
   await freshFileSystemId(disk.path, root);
-  return await moveSeedTo(disk.path, root, options.paths, `${JSON.stringify(report, undefined, 2)}\n`);
+  return await moveSeedTo(
+    disk.path,
+    root,
+    options.paths,
+    `${JSON.stringify(report, undefined, 2)}\n`,
+    options.hostKey,
+  );
 }
 
 async function settleDisk(

@@ -19,6 +19,9 @@ import { IMAGE_IDS_MARK } from './fresh-ids.ts';
 /** In the installed system; `mount-seed` puts it where cloud-init looks when there is no CIDATA volume. */
 export const SEED_PLACE = 'seed';
 
+/** In the state folder, until `make-ssh-host-key` takes it in the first boot. */
+const HOST_KEY = 'ssh-host-key';
+
 export interface Moved {
   /** Names of what the installed system has now. */
   readonly taken: readonly string[];
@@ -29,12 +32,14 @@ export interface Moved {
 /**
  * @param disk that the caller holds open, so that its name leads to no other; what was written to it is flushed
  * @param report for `install.json` of the installed system
+ * @param hostKey a file with the SSH host key that it keeps
  */
 export async function moveSeedTo(
   disk: string,
   root: Partition,
   paths: Paths,
   report: string,
+  hostKey?: string,
 ): Promise<Moved> {
   const mountpoint = path.join(paths.run, 'target');
   await files.makeFolder(mountpoint, 0o700);
@@ -45,6 +50,8 @@ export async function moveSeedTo(
     const state = path.join(mountpoint, 'var/lib/clusteros');
     moved = await moveSeed(paths, state);
     await files.writeDurable(path.join(state, 'install.json'), report, 0o600);
+    if (hostKey !== undefined)
+      await programs.runOk(['install', '--mode=0600', hostKey, path.join(state, HOST_KEY)]);
     await files.remove(path.join(mountpoint, IMAGE_IDS_MARK));
   } finally {
     await programs.runOk(['umount', mountpoint], { timeoutMs: 600_000 });

@@ -60,7 +60,7 @@ export function parseInstallSettings(
  * Elsewhere an empty key sets nothing. An empty rule for the disk must not be ignored: the permission to wipe would
  * then apply to another one.
  */
-function emptyRules(value: unknown): Mistake[] {
+export function emptyRules(value: unknown): Mistake[] {
   return ['size', 'model', 'serial', 'path']
     .map((key) => ['disk', key])
     .filter((path) => valueAt(value, path) === null)
