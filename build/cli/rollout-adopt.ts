@@ -13,6 +13,7 @@ import { removing } from '../rollout/adopt/change-scripts.ts';
 import type { Changes } from '../rollout/adopt/examine.ts';
 import { hostSoftware } from '../rollout/adopt/host-software.ts';
 import { type HostPackage, hostPackage, onlyOnce } from '../rollout/adopt/make-package.ts';
+import { newAgent } from '../rollout/agent/update.ts';
 import { sayingsIn } from '../rollout/facts.ts';
 import { grouped } from '../rollout/outputs.ts';
 import type { Context } from './context.ts';
@@ -66,6 +67,7 @@ async function adoptAll(context: Context, flags: AdoptFlags): Promise<void> {
       packages.set(base, found);
       return found;
     },
+    agent: onlyOnce(async () => newAgent((await sources()).agent, cache)),
     offer: onlyCheck ? {} : await offerOf(definition, flags),
     meshRange: definition.node.mesh.range,
     onlyCheck,

@@ -20,11 +20,16 @@ export interface SeedFlags extends EachFlags {
 }
 
 export function addOffers(family: Command, context: Context): void {
-  withMembership(overMachines(family.command('seed')))
-    .description('give running nodes the cluster key, or a token, so that they join')
-    .action(async (flags: SeedFlags) =>
-      give(context, flags, await offerOf(await loadDefinition(context.globals().definition), flags)),
-    );
+  const admit = async (flags: SeedFlags) =>
+    give(context, flags, await offerOf(await loadDefinition(context.globals().definition), flags));
+  overMachines(family.command('seed'))
+    .description('give running nodes the cluster key, so that they join')
+    .addOption(keyOption())
+    .action(admit);
+  overMachines(family.command('token'))
+    .description('give running nodes an enrolment token, so that they join')
+    .argument('<file>', 'a token from node-agent token create')
+    .action((token: string, flags: EachFlags) => admit({ ...flags, key: true, token }));
   overMachines(family.command('settings'))
     .description('give running nodes settings, which replace those of their seed')
     .argument('<file>', 'a node.yaml; docs/cluster.md lists its settings')
@@ -36,10 +41,12 @@ export function addOffers(family: Command, context: Context): void {
 /** The options of commands that give a way into the cluster. */
 export function withMembership(command: Command): Command {
   return command
-    .addOption(
-      new Option('--key <file>', 'the cluster key').default(true, `${KEY_NAME} next to the definition`),
-    )
+    .addOption(keyOption())
     .option('--token <file>', 'an enrolment token (node-agent token create) instead of the key');
+}
+
+function keyOption(): Option {
+  return new Option('--key <file>', 'the cluster key').default(true, `${KEY_NAME} next to the definition`);
 }
 
 /** @throws OperatorError `key.*`, `seed.invalid` */

@@ -4,10 +4,12 @@ import { clock } from '../host.ts';
 import { FACTS_SCRIPT, factsIn } from '../rollout/facts.ts';
 import { groupedOutputs } from '../rollout/outputs.ts';
 import { notesOn, prospectOf } from '../rollout/readiness.ts';
-import { STATUS_SCRIPT, statusIn } from '../rollout/status.ts';
+import { statusOf } from '../rollout/until-ready.ts';
 import type { Context, Register } from './context.ts';
 import { addAdoption } from './rollout-adopt.ts';
+import { addAgentUpdate } from './rollout-agent.ts';
 import { type EachFlags, onMachines, overMachines } from './rollout-each.ts';
+import { addInstall } from './rollout-install.ts';
 import { addOffers } from './rollout-offers.ts';
 import { checkAsText, statusAsText } from './rollout-view.ts';
 
@@ -28,6 +30,7 @@ Examples:
   npx clusteros-build rollout status                         show the nodes and their cluster
   npx clusteros-build rollout settings node.yaml --only rack-1
   npx clusteros-build rollout adopt --check                  show what would make them nodes
+  npx clusteros-build rollout install lab.iso --check        show which disk the image would replace
 
 docs/machines.md shows how to write machines.yaml.
 `,
@@ -45,7 +48,9 @@ docs/machines.md shows how to write machines.yaml.
     .description('show the state of each node and of its cluster')
     .action((flags: EachFlags) => status(context, flags));
   addOffers(family, context);
+  addAgentUpdate(family, context);
   addAdoption(family, context);
+  addInstall(family, context);
 };
 
 interface RunFlags extends EachFlags {
@@ -96,12 +101,8 @@ async function run(context: Context, command: readonly string[], flags: RunFlags
 }
 
 async function status(context: Context, flags: EachFlags): Promise<void> {
-  const program = { script: STATUS_SCRIPT, whenAlone: 'end' } as const;
   await onMachines(context, flags, {
-    work: async (ssh, machine) => {
-      const answer = await ssh.run(machine, program, { asRoot: true, timeoutMs: LOOK_LIMIT_MS });
-      return statusIn(answer);
-    },
+    work: statusOf,
     say: ({ state }) => state,
     text: statusAsText,
   });

@@ -110,7 +110,7 @@ async function warnOfModes(context: Context, output: string, input: SeedInput): 
  */
 export async function seedInput(
   definition: Definition,
-  flags: SeedFlags,
+  flags: Partial<SeedFlags> & Pick<SeedFlags, 'key'>,
   note: (line: string) => void = () => undefined,
 ): Promise<SeedInput> {
   const fromFiles = await Promise.all(

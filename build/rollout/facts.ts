@@ -19,6 +19,8 @@ fact container systemd-detect-virt --container
 fact uefi ls -d /sys/firmware/efi
 fact secureboot sh -c 'od -An -t u1 -j 4 -N 1 /sys/firmware/efi/efivars/SecureBoot-*'
 fact lockdown cat /sys/kernel/security/lockdown
+fact kexec cat /proc/sys/kernel/kexec_load_disabled
+fact perl sh -c 'command -v perl'
 fact disks lsblk --json --bytes --paths --output NAME,TYPE,SIZE,RO,RM,MODEL,SERIAL,FSTYPE,LABEL,MOUNTPOINT
 fact free df -P -k /var
 fact addresses ip -4 -o address show
@@ -53,10 +55,14 @@ export interface Facts {
   readonly system: string;
   readonly processors: number;
   readonly memoryBytes: number;
+  readonly availableBytes: number;
   readonly firmware: 'uefi' | 'bios' | 'none';
   readonly secureBoot: boolean;
   /** `none`, `integrity` or `confidentiality`; undefined on a kernel without it. */
   readonly lockdown: string | undefined;
+  /** Whether its kernel has kexec, and has not switched it off. */
+  readonly kexec: boolean;
+  readonly perl: boolean;
   readonly container: string | undefined;
   readonly systemd: boolean;
   readonly disks: readonly Disk[];
@@ -114,9 +120,12 @@ export function factsIn(output: string, { nowSeconds, meshRange }: Around): Fact
     system: release.PRETTY_NAME ?? 'unknown',
     processors: Number(fact('processors')) || 0,
     memoryBytes: kibibytes(/^MemTotal: +(\d+)/m.exec(fact('memory'))?.[1]),
+    availableBytes: kibibytes(/^MemAvailable: +(\d+)/m.exec(fact('memory'))?.[1]),
     firmware: container !== undefined ? 'none' : fact('uefi') ? 'uefi' : 'bios',
     secureBoot: fact('secureboot') === '1',
     lockdown: /\[(\w+)\]/.exec(fact('lockdown'))?.[1],
+    kexec: fact('kexec') === '0',
+    perl: fact('perl') !== '',
     container,
     systemd: fact('init') === 'systemd',
     disks: disksIn(fact('disks')),

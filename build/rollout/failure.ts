@@ -88,6 +88,6 @@ function reasonIn(line: string): string {
   return reason || 'ssh gives no reason';
 }
 
-function lastLines(text: string, count = LAST_LINES): string {
+export function lastLines(text: string, count = LAST_LINES): string {
   return text.trimEnd().split(/\r?\n/).slice(-count).join('\n').trim();
 }

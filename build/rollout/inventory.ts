@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import { emptyRules } from '../../agent/installer/settings.ts';
 import { checkDocument } from '../../settings/check.ts';
 import type { Mistake, PlacedMistake } from '../../settings/mistakes.ts';
 import { readYaml } from '../../settings/yaml.ts';
@@ -52,12 +53,27 @@ export function checkInventory(
   bytes: Uint8Array,
 ): { readonly machines: readonly Machine[] } | { readonly mistakes: readonly PlacedMistake[] } {
   const document = readYaml(bytes);
-  const checked = checkDocument(document, inventorySchema, { versioned: true, showFound: true });
+  const checked = checkDocument(document, inventorySchema, {
+    versioned: true,
+    showFound: true,
+    more: () => emptyRulesBelow(document.value, []),
+  });
   if (checked.mistakes !== undefined) return { mistakes: checked.mistakes };
   const listed = machinesIn(checked.settings);
   const mistakes = [...listedTwice(listed), ...(listed.length === 0 ? [NONE] : [])];
   if (mistakes.length === 0) return { machines: listed.map(({ machine }) => machine) };
   return { mistakes: mistakes.map((mistake) => ({ ...mistake, place: document.placeOf(mistake.path) })) };
+}
+
+/** Of the document, its groups and their machines. */
+function emptyRulesBelow(value: unknown, place: readonly PropertyKey[]): Mistake[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return [
+    ...emptyRules(value).map((mistake) => ({ ...mistake, path: [...place, ...mistake.path] })),
+    ...Object.entries(value).flatMap(([key, below]) =>
+      emptyRulesBelow(below, [...place, Array.isArray(value) ? Number(key) : key]),
+    ),
+  ];
 }
 
 const NONE: Mistake = { path: [], text: 'expected at least one machine, such as machines: [192.168.1.10]' };
@@ -82,13 +98,13 @@ type Above = Partial<Omit<Group, 'machines'>> & { readonly group?: string };
 function machinesOf(group: Group, above: Above, place: readonly PropertyKey[]): Listed[] {
   return group.machines.flatMap((entry, index) =>
     hostsIn(entry.host).map((host) => {
-      const { user, port, key, jump } = { ...above, ...defined(group), ...defined(entry) };
+      const { user, port, key, jump, disk, wipe } = { ...above, ...defined(group), ...defined(entry) };
       const labels = { ...above.labels, ...group.labels, ...('labels' in entry ? entry.labels : {}) };
       const name = ('name' in entry ? entry.name : undefined) ?? host;
       // The jump host may be one of the machines: nothing is in front of it.
       const isFirst = jump !== undefined && jumpHostOf(jump) === host;
       const way = { host, port: port ?? SSH_PORT, user, key, jump: isFirst ? undefined : jump };
-      const machine = { name, ...way, group: above.group, labels };
+      const machine = { name, ...way, group: above.group, labels, disk, wipe };
       return { machine, path: [...place, index] };
     }),
   );

@@ -1,4 +1,5 @@
 import type { Labels } from '../../agent/config/labels.ts';
+import type { InstallSettings } from '../../agent/installer/settings.ts';
 
 /** A host that answers on SSH, with all that the document says of it. */
 export interface Machine {
@@ -10,4 +11,6 @@ export interface Machine {
   readonly key?: string | undefined;
   readonly jump?: string | undefined;
   readonly labels: Labels;
+  readonly disk?: InstallSettings['disk'] | undefined;
+  readonly wipe?: InstallSettings['wipe'];
 }

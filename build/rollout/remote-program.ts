@@ -77,6 +77,10 @@ function callOf({ script, args = [], input }: Omit<RemoteProgram, 'whenAlone'>, 
     : { command, from: `<<'${mark}'`, text: `${input}\n${mark}\n` };
 }
 
+/** The start of a script that replaces software: one at a time on a machine. It holds descriptor 9. */
+export const ONE_CHANGE = `exec 9>/run/clusteros-rollout.lock
+flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }`;
+
 /** Where machines keep what they were sent, until it is used: root alone can write there. */
 export const SENT = '/var/cache/clusteros';
 
@@ -95,8 +99,12 @@ export function receivingShell(sha256: string): string {
       'echo receiving',
       `if [ -e ${sha256} ]; then rm $part; exit 0; fi`,
     ],
-    ...['cat >$part', `echo "${sha256}  $part" | sha256sum --check --status || { rm -f $part; exit 74; }`],
+    ...[
+      'cat >$part && sync $part || { rm -f $part; exit 1; }',
+      `echo "${sha256}  $part" | sha256sum --check --status || { rm -f $part; exit 74; }`,
+    ],
     `mv $part ${sha256}`,
+    'sync .',
   ].join('; ');
   return `exec /bin/sh -c 'if [ "$(id -u)" = 0 ]; then exec /bin/sh -c "$0"; fi; exec sudo -n /bin/sh -c "$0"' '${script}'`;
 }

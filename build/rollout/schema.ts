@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { labelsSchema } from '../../agent/config/labels.ts';
 import { LABEL } from '../../agent/config/settings.ts';
+import { installSchema } from '../../agent/installer/settings.ts';
 import { hostsIn } from './host-ranges.ts';
 
 /**
@@ -40,6 +41,11 @@ const shared = {
     .describe('Private SSH key, relative to this file. Default: ssh-agent and the keys in ~/.ssh.'),
   jump: jump.optional().describe('SSH server to connect through.'),
   labels: labelsSchema.optional().describe('Labels such as rack: r1, by which --where chooses machines.'),
+  disk: installSchema.shape.disk
+    .unwrap()
+    .optional()
+    .describe('Which disk install takes, as in install.yaml.'),
+  wipe: installSchema.shape.wipe.describe('Serials of disks whose data install may destroy, or all.'),
 };
 
 const machine = z.strictObject({

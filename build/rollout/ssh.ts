@@ -35,7 +35,7 @@ export interface Ssh {
   readonly send: (machine: Machine, file: SentFile, report: (detail: Detail) => void) => Promise<void>;
 }
 
-interface SentFile {
+export interface SentFile {
   readonly path: string;
   readonly sha256: string;
   readonly bytes: number;
@@ -45,6 +45,8 @@ interface CallOptions {
   /** As root: by sudo(8), unless the account is root. */
   readonly asRoot?: boolean;
   readonly timeoutMs?: number | undefined;
+  /** For a machine that is very busy, as in its first boot: it may be silent for a minute. */
+  readonly patient?: boolean;
   /** Each line that the program writes. */
   readonly onLine?: (line: string) => void;
 }
@@ -87,6 +89,8 @@ export async function withSsh<T>(
   }
 }
 
+const PATIENCE = ['-o', 'ConnectTimeout=60', '-o', 'ServerAliveInterval=20'];
+
 interface Way {
   readonly config: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -97,12 +101,12 @@ async function runOn(
   { config, environment, signal }: Way,
   machine: Machine,
   program: RemoteProgram,
-  { asRoot = false, timeoutMs, onLine }: CallOptions = {},
+  { asRoot = false, patient = false, timeoutMs, onLine }: CallOptions = {},
 ): Promise<RemoteResult> {
   if (signal.aborted) throw interrupted();
   const mark = `clusteros-${randomBytes(12).toString('hex')}`;
   const { exitCode, stdout, stderr } = await tryRun(
-    ['ssh', '-F', config, machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
+    ['ssh', '-F', config, ...(patient ? PATIENCE : []), machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
     {
       env: environment,
       // Open as long as the program runs: its end tells the machine that nobody waits any more.

@@ -15,17 +15,20 @@ exec node-agent status --json
 export function statusIn({ exitCode, stdout, stderr }: RemoteResult): AgentStatus {
   const status = freshIn(stdout) ?? statusOrReason(exitCode, stdout, stderr);
   if (typeof status !== 'string') return status;
-  if (exitCode === 127)
-    throw new OperatorError({
-      code: 'node.missing',
-      exit: 'missing',
-      message: 'this machine is not a node: it has no node-agent',
-      fix: 'see what it is: npx clusteros-build rollout check',
-    });
+  if (exitCode === 127) throw notANode();
   throw new OperatorError({
     code: 'node.silent',
     exit: 'command',
     message: status,
     fix: 'look at its log: journalctl -u node-agent',
+  });
+}
+
+export function notANode(): OperatorError {
+  return new OperatorError({
+    code: 'node.missing',
+    exit: 'missing',
+    message: 'this machine is not a node: it has no node-agent',
+    fix: 'see what it is: npx clusteros-build rollout check',
   });
 }

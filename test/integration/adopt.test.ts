@@ -1,30 +1,19 @@
 // needs: cpu 1.5, memory 2 GiB
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import * as path from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { loadDefinition } from '../../build/definition/load.ts';
-import { run, tryRun } from '../../build/host.ts';
-import { hostSoftware } from '../../build/rollout/adopt/host-software.ts';
+import { openCache } from '../../build/cache.ts';
+import { clock } from '../../build/host.ts';
+import { agentProgram } from '../../build/pipeline.ts';
 import { waitFor } from '../../qemu/wait.ts';
+import { chance } from '../chance.ts';
+import { eventually } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
-import { testEngine } from '../docker/engine.ts';
-import { cacheEnvironment, cli, eventsIn } from '../images.ts';
-import { loadPlainDebian, type PlainHost, startPlainHost } from '../ssh/plain-debian.ts';
+import { plainLab } from '../ssh/plain-lab.ts';
 
-const NETWORK = 'clusteros-test-adopt';
 const LIMIT_MS = 15 * 60_000;
-
-/** What a run says of one machine. */
-interface Told {
-  readonly outcome?: string;
-  readonly removed?: boolean;
-  readonly changes?: { readonly replaces: readonly string[] };
-  readonly error?: { readonly code: string };
-  readonly cluster?: { readonly uuid: string };
-}
+const SOON = { deadlineMs: 180_000, everyMs: 2_000 };
+const AGENT = '/usr/local/bin/node-agent';
 
 /** All that somebody may notice of a system, but for logs, caches and what packages leave for their return. */
 const LISTING = `
@@ -41,47 +30,16 @@ cut -d : -f 1 /etc/passwd | grep -v -x prometheus
 `;
 
 test('machines with a plain Debian become a cluster, and removal restores them', {
-  skip: depth('two plain Debian machines adopted, interrupted and removed', 8),
+  skip: depth('two plain Debian machines adopted, interrupted, updated and removed', 10),
 }, async (t) => {
   if (process.getuid?.() !== 0) return t.skip('containers with systemd need root');
-  const folder = mkdtempSync(path.join(tmpdir(), 'adopt-test.'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const at = (name: string) => path.join(folder, name);
-  const write = (name: string, text: string) => writeFileSync(at(name), text, { mode: 0o600 });
-  write(
-    'cluster.yaml',
-    'name: lab\nlayers: {slurm: false, accounting: false, mpi: false, k3s: false, home: false}\n',
-  );
-  write('cluster.key', Buffer.alloc(32, 77).toString('base64'));
-  await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', at('id')]);
-  const engine = await testEngine();
-  const docker = (...words: string[]) => tryRun(['docker', ...words], { env: engine.env });
-  t.after(async () => {
-    await docker('rm', '--force', '--volumes', 'one', 'two');
-    await docker('network', 'rm', NETWORK);
-    await engine.end();
+  const { hosts, docker, write, rollout } = await plainLab(t, {
+    name: 'adopt',
+    net: '10.92.0',
+    hosts: ['one', 'two'],
   });
-  const { packages } = hostSoftware(await loadDefinition(at('cluster.yaml')), 'debian-13');
-  await loadPlainDebian(engine, packages);
-  await docker('network', 'create', '--subnet', '10.92.0.0/24', NETWORK);
-  const publicKey = readFileSync(at('id.pub'), 'utf8').trim();
-  const start = (name: string, address: string) =>
-    startPlainHost(engine, { name, address, network: NETWORK, publicKey });
-  const [one, two] = await Promise.all([start('one', '10.92.0.11'), start('two', '10.92.0.12')]);
-  const machine = ({ name, address }: PlainHost) => `  - {host: ${address}, name: ${name}}\n`;
-  write('machines.yaml', `user: root\nkey: id\nmachines:\n${machine(one)}${machine(two)}`);
-
-  const argv = (...args: string[]) => [...engine.beside, ...cli('rollout', ...args)];
-  const rollout = async (...args: string[]) => {
-    const options = { cwd: folder, env: cacheEnvironment(), timeoutMs: LIMIT_MS };
-    const { exitCode, stdout } = await tryRun(argv(...args, '--json'), options);
-    const machines = eventsIn(stdout).filter(({ event }) => event === 'machine');
-    return {
-      exitCode,
-      stdout,
-      of: Object.fromEntries(machines.map((each) => [each.machine, each])) as Record<string, Told>,
-    };
-  };
+  const [one, two] = hosts;
+  assert.ok(one && two);
   const outcomes = ({ of }: Awaited<ReturnType<typeof rollout>>) => [of.one?.outcome, of.two?.outcome];
   await one.sh("printf '#!/bin/sh\\necho mine\\n' >/usr/local/bin/serf && chmod 755 /usr/local/bin/serf");
   const before = await Promise.all([one.sh(LISTING), two.sh(LISTING)]);
@@ -96,9 +54,7 @@ test('machines with a plain Debian become a cluster, and removal restores them',
   });
 
   await t.test('an adoption that loses its power in the middle goes on when it is repeated', async () => {
-    const [program = '', ...args] = argv('adopt', '--replace', '--only', 'two');
-    const child = spawn(program, args, { cwd: folder, stdio: 'ignore', env: { ...process.env } });
-    const ended = new Promise((resolve) => child.once('exit', resolve));
+    const ended = rollout('adopt', '--replace', '--only', 'two');
     await waitFor(
       'packages to be half installed',
       async () => {
@@ -108,7 +64,7 @@ test('machines with a plain Debian become a cluster, and removal restores them',
       { deadlineMs: LIMIT_MS, everyMs: 200 },
     );
     await docker('kill', 'two');
-    assert.notEqual(await ended, 0);
+    assert.notEqual((await ended).exitCode, 0);
     await docker('start', 'two');
     const repeated = await rollout('adopt', '--replace');
     assert.deepEqual(outcomes(repeated), ['adopted', 'updated'], repeated.stdout);
@@ -120,6 +76,66 @@ test('machines with a plain Debian become a cluster, and removal restores them',
   await t.test('a second adoption changes nothing, and the status says what the node is', async () => {
     assert.deepEqual(outcomes(await rollout('adopt')), ['unchanged', 'unchanged']);
     assert.match(await one.sh('node-agent status'), /^system +adopted: /m);
+  });
+
+  const agent = await agentProgram(await openCache(), t.signal, () => {});
+  const digestOn = async (host: typeof one) => (await host.sh(`sha256sum ${AGENT}`)).slice(0, 64);
+  write('changed', Buffer.concat([readFileSync(agent.file), Buffer.from('another version')]));
+
+  await t.test('a changed agent is sent as a difference, also by two rollouts at once', async () => {
+    const both = await Promise.all([1, 2].map(() => rollout('agent', 'changed', '--only', 'one')));
+    assert.ok(
+      both.some(({ of }) => of.one?.outcome === 'updated'),
+      both[0]?.stdout ?? '',
+    );
+    for (const { of, stdout } of both)
+      assert.ok(of.one?.error?.code === 'ssh.busy' || Number(of.one?.sentBytes) < 128 * 1024, stdout);
+    assert.equal(
+      await one.sh(`tail -c 15 /proc/$(systemctl show -P MainPID node-agent)/exe`),
+      'another version',
+    );
+    assert.deepEqual(outcomes(await rollout('adopt')), ['updated', 'unchanged']);
+    assert.equal(await digestOn(one), agent.sha256);
+  });
+
+  await t.test('an agent that does not start is taken back', async () => {
+    write('broken', '#!/bin/sh\n[ "$1" = version ]\n');
+    assert.equal((await rollout('agent', 'broken', '--only', 'two')).of.two?.error?.code, 'agent.failed');
+    assert.equal(await digestOn(two), agent.sha256);
+    assert.equal(await two.sh('systemctl is-active node-agent'), 'active\n');
+  });
+
+  await t.test('SSH that drops at random moments of an update leaves a whole agent', async (inner) => {
+    const random = chance(inner);
+    for (const file of ['changed', agent.file, 'changed']) {
+      const running = rollout('agent', file, '--only', 'two');
+      await two.sh('until pgrep -x sshd-session; do sleep 0.05; done');
+      await clock.pause(random.below(4_000));
+      await two.sh('pkill -KILL -x sshd-session || :');
+      inner.diagnostic((await running).of.two?.error?.code ?? 'between two connections');
+      assert.match(await two.sh(`${AGENT} version`), /^node-agent /);
+      const repeated = await rollout('agent', file, '--only', 'two');
+      assert.equal(repeated.exitCode, 0, repeated.stdout);
+    }
+    assert.equal(
+      await two.sh('flock /run/clusteros-rollout.lock sh -c "ls /usr/local/bin/node-agent*"'),
+      `${AGENT}\n`,
+    );
+  });
+
+  await t.test('a node without a key joins by a token', async () => {
+    const isReady = async () => (await rollout('status', '--only', 'two')).of.two?.state === 'ready';
+    await eventually('two is ready', isReady, SOON);
+    await two.sh('node-agent leave --yes --wait 0 && node-agent reset --yes --wait 0');
+    await eventually(
+      'two has no key',
+      async () => /waiting for a cluster key/.test(await two.sh('node-agent status || :')),
+      SOON,
+    );
+    write('token', JSON.parse(await one.sh('node-agent token create --json')).token);
+    const { exitCode, stdout } = await rollout('token', 'token', '--only', 'two');
+    assert.equal(exitCode, 0, stdout);
+    await eventually('two is ready', isReady, SOON);
   });
 
   await t.test('removed machines are what they were before', async () => {

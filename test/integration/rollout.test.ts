@@ -123,6 +123,18 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
     assert.equal(await one.run('ls', '/var/cache/clusteros'), `${file.sha256}\n`);
   });
 
+  await t.test('a file that does not fit is reported, and leaves the disk as it was', async () => {
+    await one.run('mount', '-t', 'tmpfs', '-o', 'size=64k', 'small', '/var/cache/clusteros');
+    writeFileSync(at('large'), Buffer.alloc(1024 * 1024));
+    const file = { path: at('large'), ...(await digestOf(at('large'))) };
+    const inventory = await loadInventory(at('machines.yaml'));
+    const sending = withSsh(inventory, t.signal, (ssh) =>
+      Promise.all(inventory.machines.map((each) => ssh.send(each, file, () => {}))),
+    );
+    await assert.rejects(sending, { code: 'disk.full' });
+    assert.equal(await one.run('ls', '/var/cache/clusteros'), '');
+  });
+
   await t.test('a machine without systemd is not adopted, and has nothing to remove', async () => {
     writeFileSync(at('any.key'), Buffer.alloc(32, 7).toString('base64'), { mode: 0o600 });
     assert.equal((await told('adopt', '--key', at('any.key'))).of.one?.error?.code, 'adopt.systemd');

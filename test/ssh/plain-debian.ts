@@ -9,7 +9,15 @@ import { waitFor } from '../../qemu/wait.ts';
 import type { TestEngine } from '../docker/engine.ts';
 import { ROOT } from '../images.ts';
 
-const SYSTEM = ['systemd-sysv', 'dbus', 'iproute2', 'libpam-systemd', 'openssh-server', 'procps'];
+const SYSTEM = [
+  'systemd-sysv',
+  'dbus',
+  'iproute2',
+  'iputils-ping',
+  'libpam-systemd',
+  'openssh-server',
+  'procps',
+];
 const MIRROR = 'http://deb.debian.org/debian';
 const IMAGE = 'clusteros-test-plain-debian';
 const BUILD_LIMIT_MS = 15 * 60_000;

@@ -3,11 +3,13 @@ import { BASE_NAMES, type BaseName } from '../../../image-layers/layer.ts';
 import { OperatorError } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { Detail } from '../../progress.ts';
+import { AGENT_FACT } from '../agent/scripts.ts';
+import { type NewAgent, updateAgent } from '../agent/update.ts';
 import { FACTS_SCRIPT, type Facts, factsIn, sayingsIn } from '../facts.ts';
 import type { Machine } from '../machine.ts';
 import { type Offer, offering, takenOf } from '../offer.ts';
 import type { RemoteResult, Ssh } from '../ssh.ts';
-import { STATUS_SCRIPT, statusIn } from '../status.ts';
+import { statusOf, untilReady } from '../until-ready.ts';
 import { installing } from './change-scripts.ts';
 import { type Changes, changesIn, examining } from './examine.ts';
 import type { HostPackage } from './make-package.ts';
@@ -15,6 +17,7 @@ import { PACKAGE } from './package-scripts.ts';
 
 export interface AdoptOptions {
   readonly packageFor: (base: BaseName) => Promise<HostPackage>;
+  readonly agent: () => Promise<NewAgent>;
   readonly offer: Offer;
   readonly meshRange: string;
   /** Only say what would change. */
@@ -31,15 +34,11 @@ export interface Adopted {
 
 const LOOK_SCRIPT = `${FACTS_SCRIPT}
 fact adopted dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE}
+${AGENT_FACT}
 `;
 const LOOK_LIMIT_MS = 60_000;
 /** apt may fetch its lists, by a slow line. */
 const EXAMINE_LIMIT_MS = 300_000;
-/** The first nodes wait for each other, on machines that are busy with their packages. */
-const READY_LIMIT_MS = 300_000;
-/** The agent retries what fails. */
-const REPAIR_LIMIT_MS = 60_000;
-const ASK_MS = 2_000;
 
 type Report = (detail: Detail) => void;
 
@@ -57,7 +56,9 @@ export async function adopt(
   const [, state, installed] = /^(\S+) (\S+)$/.exec(sayingsIn(stdout)('adopted')) ?? [];
   const { software, version, file } = await options.packageFor(baseOf(facts, installed !== undefined));
   const isCurrent = state === 'installed' && installed === version;
-  if (isCurrent && facts.agent?.state === 'ready') return { outcome: 'unchanged', version };
+  const agent = await options.agent();
+  const hasAgent = sayingsIn(stdout)('digest') === agent.sha256;
+  if (isCurrent && hasAgent && facts.agent?.state === 'ready') return { outcome: 'unchanged', version };
   if (!isCurrent || options.onlyCheck) {
     report('looking at what would change');
     const changes = changesIn(
@@ -71,6 +72,7 @@ export async function adopt(
     refuse(changes, options.replace);
     await install(ssh, machine, { version, file }, report);
   }
+  if (!hasAgent) await updateAgent(ssh, machine, agent, report);
   await admit(ssh, machine, options.offer, report);
   return { outcome: installed === undefined ? 'adopted' : 'updated', version };
 }
@@ -151,29 +153,9 @@ function notInstalled({ stdout, stderr }: RemoteResult): OperatorError {
 
 /** Until the node is a member of its cluster, or says why not. */
 async function admit(ssh: Ssh, machine: Machine, offer: Offer, report: Report): Promise<void> {
-  const ask = { script: STATUS_SCRIPT, whenAlone: 'end' } as const;
-  const status = async () =>
-    statusIn(await ssh.run(machine, ask, { asRoot: true, timeoutMs: LOOK_LIMIT_MS }));
-  let last = await status();
-  if (last.cluster?.keyFingerprint === undefined) {
+  if ((await statusOf(ssh, machine)).cluster?.keyFingerprint === undefined) {
     report('handing over the key');
     takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true }));
   }
-  const sinceMs = clock.monotonicMs();
-  let wellMs = sinceMs;
-  for (; last.state !== 'ready'; last = await status()) {
-    const [reason] = last.conditions ?? [];
-    report(reason?.summary ?? last.state);
-    const nowMs = clock.monotonicMs();
-    if (['starting', 'waiting'].includes(last.state)) wellMs = nowMs;
-    if (nowMs - sinceMs > READY_LIMIT_MS || nowMs - wellMs > REPAIR_LIMIT_MS)
-      throw new OperatorError({
-        code: 'adopt.not-ready',
-        exit: 'command',
-        message: `it is installed, and ${last.state}: ${reason?.summary ?? 'it gives no reason'}`,
-        evidence: reason?.evidence,
-        fix: 'look at it: node-agent status',
-      });
-    await clock.pause(ASK_MS);
-  }
+  await untilReady(ssh, machine, report);
 }

@@ -1,13 +1,12 @@
 /** What changes a machine that is adopted or given back. Each may be cut off anywhere and run again. Pure. */
-import { type RemoteProgram, SENT } from '../remote-program.ts';
+import { ONE_CHANGE, type RemoteProgram, SENT } from '../remote-program.ts';
 import { APT } from './examine.ts';
 import { KEPT, PACKAGE } from './package-scripts.ts';
 
 const BEGIN = `
 set -eu
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
-exec 9>/run/clusteros-rollout.lock
-flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }
+${ONE_CHANGE}
 apt() { ${APT} "$@" 9>&-; }
 status_of() { dpkg-query --show --showformat '\${db:Status-Status}' "$1" 2>/dev/null || :; }
 # What an earlier run or a power cut has left half-done.
@@ -16,6 +15,9 @@ dpkg --configure -a >/dev/null 2>&1 9>&- || :
 
 const INSTALL = `${BEGIN}
 package=${SENT}/$1 version=$2
+is_current() { [ "$(dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE} 2>/dev/null)" = "installed $version" ]; }
+# Another rollout had the lock first.
+[ -e "$package" ] || ! is_current || exit 0
 absent=
 for name in $(dpkg-deb --field "$package" Depends | tr , ' '); do
   [ "$(status_of "$name")" = installed ] || absent="$absent $name"
@@ -27,7 +29,7 @@ case $(status_of ${PACKAGE}) in '' | installed) ;; *) absent= ;; esac
 # Ours first: it keeps the services of the others from starting on their own.
 dpkg --unpack "$package" 9>&-
 apt install --fix-broken
-[ "$(dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE})" = "installed $version" ]
+is_current
 rm -f ${SENT}/*
 rmdir ${SENT}
 left=240

@@ -13,7 +13,7 @@ import { controlFiles } from './package-scripts.ts';
 
 export interface HostPackage {
   readonly software: HostSoftware;
-  /** Different for every other content. */
+  /** Different for every other content, except for another agent: that is sent as a difference. */
   readonly version: string;
   /** The file in the cache, made on first use. */
   readonly file: () => Promise<{ readonly path: string; readonly sha256: string; readonly bytes: number }>;
@@ -31,15 +31,15 @@ interface Sources {
 export async function hostPackage(base: BaseName, sources: Sources): Promise<HostPackage> {
   const { definition, agent, largeFiles, cache, signal } = sources;
   const software = hostSoftware(definition, base);
-  const key = keyOf({
+  const beside = keyOf({
     control: controlFiles(software, ''),
     files: software.files,
     links: software.links,
-    agent: agent.sha256,
     largeFiles: largeFiles.map((each) => [each.path, each.mode, each.sha256]),
     maker: await closureDigest([path.join(import.meta.dirname, 'debian-package.ts')]),
   });
-  const version = `${agent.version}+${key.slice(0, 12)}`;
+  const version = `${agent.version}+${beside.slice(0, 12)}`;
+  const key = keyOf([beside, agent.sha256]);
   const make = async () => {
     const programs = [...largeFiles, { path: AGENT_PATH, mode: 0o755, file: agent.file }];
     const content = { control: controlFiles(software, version), ...software, programs };

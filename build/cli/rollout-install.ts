@@ -1,0 +1,105 @@
+/** Machines give up their system for the image. */
+import * as path from 'node:path';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseDuration } from '../../agent/api/since.ts';
+import { printable } from '../../agent/terminal/table.ts';
+import { loadDefinition } from '../definition/load.ts';
+import { OperatorError } from '../errors.ts';
+import { notADisc, readDisc } from '../rollout/install/disc.ts';
+import { type Installed, install } from '../rollout/install/install.ts';
+import { grouped } from '../rollout/outputs.ts';
+import type { SentFile } from '../rollout/ssh.ts';
+import { readPublicKey } from '../trust/sign-key.ts';
+import { folderOf, isSound, verifyFolder } from '../trust/verify.ts';
+import type { Context } from './context.ts';
+import { onMachines, overMachines } from './rollout-each.ts';
+import { FINISH_MS, type SeedFlags, withMembership } from './rollout-offers.ts';
+import { seedInput } from './seed.ts';
+import { findingLine } from './verify.ts';
+
+interface InstallFlags extends SeedFlags {
+  readonly check?: true;
+  readonly reinstall?: true;
+  readonly sshKey?: readonly string[];
+  readonly signedBy?: string;
+  /** Seconds. */
+  readonly wait: number;
+}
+
+export function addInstall(family: Command, context: Context): void {
+  withMembership(overMachines(family.command('install')))
+    .description('replace the system of machines with the image, by kexec; erases a disk of each')
+    .argument('<image>', 'the .iso of the target iso')
+    .option('--check', 'show which disk would be erased, and change nothing')
+    .option('--reinstall', 'also erase machines that are nodes')
+    .option('--ssh-key <file...>', 'more public SSH keys that may log in')
+    .option('--signed-by <file>', 'require a valid signature of the image by this public key')
+    .addOption(
+      new Option('--wait <time>', 'how long a machine may show no progress')
+        .argParser(seconds)
+        .default(900, '15m'),
+    )
+    .action((image: string, flags: InstallFlags) => installAll(context, image, flags));
+}
+
+function seconds(text: string): number {
+  const found = parseDuration(text);
+  if (found !== undefined) return found;
+  throw new InvalidArgumentError('expected a time such as 90s, 30m or 2h.');
+}
+
+async function installAll(context: Context, image: string, flags: InstallFlags): Promise<void> {
+  context.stopWithin(FINISH_MS);
+  const definition = await loadDefinition(context.globals().definition);
+  const options = {
+    seed: await seedInput(definition, flags, context.note),
+    disc: await readDisc(await verified(image, flags.signedBy)),
+    meshRange: definition.node.mesh.range,
+    reinstall: flags.reinstall === true,
+    onlyCheck: flags.check === true,
+    waitMs: flags.wait * 1000,
+    signal: context.signal,
+  };
+  await onMachines(context, flags, {
+    work: (ssh, machine, report) => install(ssh, machine, options, report),
+    say: ({ outcome }) => outcome,
+    text: (answers) =>
+      grouped(answers.map(({ name, value }) => ({ name, text: `: ${linesOf(value).join('\n  ')}` }))),
+  });
+}
+
+/** With the digest of its manifest, which each machine checks again. @throws OperatorError `install.*`, `verify.missing` */
+async function verified(image: string, signer: string | undefined): Promise<SentFile> {
+  const { folder, file } = await folderOf(image);
+  const key = signer === undefined ? undefined : await readPublicKey(signer);
+  const { findings, manifests } = await verifyFolder(folder, { file, key });
+  if (!isSound(findings))
+    throw new OperatorError({
+      code: 'install.untrusted',
+      exit: 'untrusted',
+      message: `refusing to install ${image}: it could not be verified`,
+      evidence: findings
+        .filter(({ state }) => state === 'failed' || state === 'missing')
+        .map(findingLine)
+        .join('\n'),
+      fix: 'build or download its whole folder again',
+    });
+  const artifact = manifests.flatMap(({ artifacts }) => artifacts).find((each) => each.file === file);
+  if (artifact === undefined) throw notADisc(image);
+  return { path: path.resolve(image), sha256: artifact.sha256, bytes: artifact.bytes };
+}
+
+function linesOf(result: Installed): string[] {
+  if (result.outcome === 'checked')
+    return [
+      `would install to ${result.disk}`,
+      ...result.erases.map((what) => `erases ${printable(what)}`),
+      ...(result.leased ? ['the node will ask DHCP: reserve the address of the machine there'] : []),
+    ];
+  const words = {
+    installed: 'is a node now',
+    unchanged: 'was installed from this image',
+    installing: 'runs the installer',
+  };
+  return [`${words[result.outcome]}; its user for the inventory is ${result.user}`];
+}

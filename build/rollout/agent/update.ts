@@ -1,0 +1,88 @@
+/** A running node gets another agent: only the chunks that its own lacks are sent. */
+import * as path from 'node:path';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { digestOf } from '../../cache/file-digest.ts';
+import { type Cache, keyOf } from '../../cache.ts';
+import { freshIn } from '../../docker/agents.ts';
+import { OperatorError } from '../../errors.ts';
+import { files } from '../../host.ts';
+import type { Detail } from '../../progress.ts';
+import { sayingsIn } from '../facts.ts';
+import { lastLines } from '../failure.ts';
+import type { Machine } from '../machine.ts';
+import type { SentFile, Ssh } from '../ssh.ts';
+import { notANode } from '../status.ts';
+import { untilReady } from '../until-ready.ts';
+import { differenceOf, type Piece } from './difference.ts';
+import { comparing, replacing } from './scripts.ts';
+
+interface Patch {
+  readonly pieces: readonly Piece[];
+  readonly file: SentFile;
+}
+
+export interface NewAgent {
+  readonly sha256: string;
+  /** Made once for all nodes that list the same chunks. */
+  readonly patchFor: (listed: string) => Promise<Patch>;
+}
+
+const COMPARE_LIMIT_MS = 120_000;
+/** gzip(1) is on every machine. */
+const NAME = 'chunks.gz';
+
+export function newAgent(
+  { file, sha256 }: Readonly<Record<'file' | 'sha256', string>>,
+  cache: Cache,
+): NewAgent {
+  const make = async (listed: string): Promise<Patch> => {
+    const { pieces, missing } = differenceOf(await files.readBytes(file), listed);
+    const key = keyOf({ sha256, pieces });
+    const write = async (work: string) =>
+      files.writeScratch(path.join(work, NAME), [await promisify(gzip)(missing)]);
+    const place = path.join(
+      (await cache.lookup('host', key)) ?? (await cache.store('host', key, write)),
+      NAME,
+    );
+    return { pieces, file: { path: place, ...(await digestOf(place)) } };
+  };
+  const patches = new Map<string, Promise<Patch>>();
+  return {
+    sha256,
+    patchFor(listed) {
+      const patch = patches.get(listed) ?? make(listed);
+      patches.set(listed, patch);
+      return patch;
+    },
+  };
+}
+
+/** A node that was ready is ready again when this returns. @throws OperatorError `agent.failed`, `node.*`, `ssh.*`, `disk.full` */
+export async function updateAgent(
+  ssh: Ssh,
+  machine: Machine,
+  { sha256, patchFor }: NewAgent,
+  report: (detail: Detail) => void,
+): Promise<{ readonly outcome: 'updated' | 'unchanged'; readonly sentBytes: number }> {
+  const compared = await ssh.run(machine, comparing(sha256), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS });
+  const said = sayingsIn(compared.stdout);
+  if (said('digest') === '') throw notANode();
+  if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
+  const { pieces, file } = await patchFor(said('chunks'));
+  await ssh.send(machine, file, report);
+  report('restarting the agent');
+  const { exitCode, stdout, stderr } = await ssh.run(machine, replacing(file.sha256, sha256, pieces), {
+    asRoot: true,
+  });
+  if (exitCode !== 0)
+    throw new OperatorError({
+      code: 'agent.failed',
+      exit: 'command',
+      message: 'the new agent could not be started; the node keeps its old one',
+      evidence: lastLines(`${stdout}\n${stderr}`),
+      fix: 'correct the reason, and run the same command again',
+    });
+  if (freshIn(said('status'))?.state === 'ready') await untilReady(ssh, machine, report);
+  return { outcome: 'updated', sentBytes: file.bytes };
+}

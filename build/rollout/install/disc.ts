@@ -1,0 +1,55 @@
+/** The artifact of the target iso as the source of an installation by kexec: it is sent as it is. */
+import { z } from 'zod';
+import { INSTALL_FILE } from '../../../agent/installer/image-folder.ts';
+import { OperatorError } from '../../errors.ts';
+import { run, tryRun } from '../../host.ts';
+import type { SentFile } from '../ssh.ts';
+
+/** Bytes of the disc. */
+export interface Extent {
+  readonly offset: number;
+  readonly length: number;
+}
+
+export interface Disc {
+  readonly file: SentFile;
+  readonly parts: Readonly<Record<'kernel' | 'live' | 'system' | 'initrd', Extent>>;
+  readonly smallestDisk: number;
+}
+
+const BLOCK = 2048;
+
+/** @throws OperatorError `install.image` */
+export async function readDisc(file: SentFile): Promise<Disc> {
+  const find = ['-find', '/live', '-type', 'f', '-exec', 'report_lba'];
+  const { stdout } = await tryRun(['xorriso', '-indev', `stdio:${file.path}`, ...find]);
+  const rows = [...stdout.matchAll(/^File data lba: +0 , +(\d+) , +\d+ , +(\d+) , '\/live\/(.+)'$/gm)];
+  const part = (name: string): Extent => {
+    const row = rows.find((each) => each[3] === name);
+    if (row !== undefined) return { offset: Number(row[1]) * BLOCK, length: Number(row[2]) };
+    throw notADisc(file.path);
+  };
+  const parts = {
+    kernel: part('vmlinuz'),
+    live: part('live.img'),
+    system: part('system.squashfs'),
+    initrd: part('initrd.img'),
+  };
+  const described = await run([
+    'unsquashfs',
+    '-offset',
+    `${parts.system.offset}`,
+    '-cat',
+    file.path,
+    `install/${INSTALL_FILE}`,
+  ]);
+  return { file, parts, ...z.object({ smallestDisk: z.int() }).parse(JSON.parse(described.stdout)) };
+}
+
+export function notADisc(file: string): OperatorError {
+  return new OperatorError({
+    code: 'install.image',
+    message: `${file} is not an image of the target iso`,
+    fix: 'build one, and pass its .iso: npx clusteros-build image --target iso',
+  });
+}

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { OperatorError } from '../../errors.ts';
+import { checkInventory } from '../inventory.ts';
+import type { Machine } from '../machine.ts';
+import { follow } from './follow.ts';
+import { planInstall, settingsToRetry, type Wish } from './plan.ts';
+
+const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'B'.repeat(43)}`;
+const part = { offset: 0, length: 125e6 };
+const WISH: Wish = {
+  disc: {
+    file: { path: 'a.iso', sha256: 'a', bytes: 5e8 },
+    parts: { kernel: part, live: part, system: part, initrd: part },
+    smallestDisk: 8e9,
+  },
+  seed: { clusterName: 'lab', user: 'admin', authorizedKeys: [], timezone: 'UTC', network: 'dhcp', join: [] },
+  meshRange: '10.42.0.0/16',
+  reinstall: false,
+};
+const MACHINE: Machine = {
+  name: 'a.lab',
+  host: 'a.lab',
+  port: 22,
+  labels: {},
+  disk: { path: '/dev/sda' },
+  wipe: 'all',
+};
+const disks = (...all: object[]) =>
+  JSON.stringify({
+    blockdevices: all.map((more) => ({
+      name: 'sda',
+      type: 'disk',
+      size: 5e11,
+      fstype: 'ext4',
+      mountpoint: '/',
+      ...more,
+    })),
+  });
+const links = (dynamic: boolean) =>
+  JSON.stringify([
+    {
+      ifname: 'eno1',
+      link_type: 'ether',
+      address: '52:54:00:12:34:56',
+      mtu: 1500,
+      addr_info: [{ local: '192.168.1.10', prefixlen: 24, scope: 'global', dynamic }],
+    },
+  ]);
+const route = (dev: string, gateway = '192.168.1.1') => JSON.stringify([{ dst: 'default', gateway, dev }]);
+const SERVER = {
+  ...{ hostname: 'Old.lab', arch: 'x86_64', init: 'systemd', kexec: '0', perl: 'perl', port: 'LISTEN' },
+  ...{ memory: 'MemAvailable: 4000000 kB', hostkey: KEY, keys: KEY, devices: disks({ serial: 'S1' }) },
+  ...{
+    links: links(false),
+    routes4: route('eno1'),
+    resolvers: 'nameserver 127.0.0.53\nnameserver 192.168.1.2',
+  },
+};
+const said = (facts: object) =>
+  Object.entries(facts)
+    .map(([name, text]) => `\x1e${name}\n${text}\n`)
+    .join('');
+const plan = (facts = {}, machine = {}, wish = {}) =>
+  planInstall(said({ ...SERVER, ...facts }), { ...MACHINE, ...machine }, { ...WISH, ...wish });
+
+test('the seed has the name, keys and fixed address of the machine, and its disk by serial', () => {
+  const seed = Object.fromEntries(
+    plan()
+      .handover.seed.slice(1)
+      .map(({ path, text }) => [path, parse(text)]),
+  );
+  assert.equal(seed['user-data'].hostname, 'old');
+  assert.deepEqual(seed['user-data'].users[0].ssh_authorized_keys, [KEY]);
+  const { addresses, nameservers, routes } = seed['network-config'].ethernets.lan0;
+  assert.deepEqual(
+    [addresses, nameservers.addresses, routes[0].via],
+    [['192.168.1.10/24'], ['192.168.1.2'], '192.168.1.1'],
+  );
+  assert.deepEqual(seed['clusteros/install.yaml'], { unattended: true, disk: { serial: 'S1' }, wipe: 'all' });
+});
+
+test('a leased address is fixed for the installer only', () => {
+  const { leased, handover } = plan({ links: links(true) });
+  assert.ok(leased);
+  assert.match(handover.networks.join(), /^Address=192\.168\.1\.10\/24$/m);
+});
+
+test('a machine that would not come back, or would lose data without leave, is refused', () => {
+  const refusals = [
+    [{ agent: 'node-agent' }, /a node already/],
+    [{ memory: 'MemAvailable: 900000 kB' }, /of free memory/],
+    [{ lockdown: '[integrity]' }, /lockdown/],
+    [{ kexec: '1' }, /disabled/],
+    [{ keys: '' }, /nobody could log in/],
+    [{ hostkey: '' }, /host key/],
+    [{ port: '' }, /port 22/],
+    [{ routes4: route('bond0') }, /bond0/],
+    [{ routes4: route('eno1', '172.16.0.1') }, /cannot keep its addresses/],
+    [{ links: 'Option "-json" is unknown' }, /too old/],
+    [{ devices: disks({}, { name: 'sr0', type: 'rom', label: 'cidata' }) }, /CIDATA/],
+    [{ devices: disks({}, { name: 'sdb' }) }, /no serial of its own/],
+  ] as const;
+  for (const [facts, reason] of refusals) assert.throws(() => plan(facts), reason);
+  assert.throws(() => plan({}, { wipe: 'S2' }), { code: 'install.disk' });
+  assert.throws(() => settingsToRetry(MACHINE), { code: 'install.disk' });
+  assert.equal(plan({ agent: 'node-agent' }, {}, { reinstall: true }).disk.serial, 'S1');
+});
+
+test('a machine has the disk rule of its group, and an empty rule is a mistake', () => {
+  const read = (machine: string) => checkInventory(Buffer.from(`disk: {size: 1TB}\nmachines: [${machine}]`));
+  assert.match(JSON.stringify(read('{host: a, wipe: 0123}')), /"disk":\{"size":"1TB"\},"wipe":"0123"/);
+  assert.match(JSON.stringify(read('{host: a, wipe: all, disk: {serial: }}')), /found an empty value/);
+});
+
+test('a machine that stays silent is given up, and another host key is never awaited', async () => {
+  const following = (code: string) => {
+    const fail = () => Promise.reject(new OperatorError({ code, message: code }));
+    return follow({ run: fail, send: fail }, { logins: [MACHINE, MACHINE], mark: 'a', waitMs: -1 }, () => {});
+  };
+  await assert.rejects(following('ssh.unreachable'), { code: 'install.lost', fix: /a stick or a disc/ });
+  await assert.rejects(following('ssh.host-key'), { code: 'ssh.host-key' });
+});

@@ -1,0 +1,175 @@
+/** All that can be refused is refused here, while the machine still runs its own system. Pure. */
+import { ZodError } from 'zod';
+import { chooseDisk } from '../../../agent/installer/choose.ts';
+import { diskScreen } from '../../../agent/installer/screens.ts';
+import { type Disk, parseLsblk } from '../../../agent/media/disks.ts';
+import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
+import { checkHostname, checkSeed } from '../../../firstboot/checks.ts';
+import { SEED_LABEL, type SeedInput, seedFiles } from '../../../firstboot/seed.ts';
+import { readKeyFile } from '../../../settings/ssh-keys.ts';
+import { keyOf } from '../../cache.ts';
+import { OperatorError } from '../../errors.ts';
+import { factsIn, sayingsIn } from '../facts.ts';
+import type { Machine } from '../machine.ts';
+import { whyNoKexec } from '../readiness.ts';
+import type { Disc } from './disc.ts';
+import type { Handover } from './initramfs.ts';
+import { installerNetworks, networkIn, nodeNetwork } from './network.ts';
+import { MARK } from './scripts.ts';
+
+export interface Wish {
+  readonly disc: Disc;
+  /** For all machines; each adds its name, its keys and its addresses. */
+  readonly seed: SeedInput;
+  readonly meshRange: string;
+  /** Leave to erase a node. */
+  readonly reinstall: boolean;
+}
+
+interface Plan {
+  readonly disk: Disk;
+  readonly handover: Handover;
+  /** Of this very installation: an old node that starts again has another. */
+  readonly mark: string;
+  /** DHCP decides where the node will be. */
+  readonly leased: boolean;
+}
+
+export const USE_A_MEDIUM = 'install it from a stick or a disc: docs/install.md';
+
+/** The same for one image and one cluster. */
+export function markOf({ disc, seed }: Wish): string {
+  return keyOf(['rollout install', disc.file.sha256, seed.clusterName, seed.clusterKey ?? '']);
+}
+
+/** The text of install.yaml. */
+function settingsOf({ disk, wipe }: Pick<Machine, 'disk' | 'wipe'>): string {
+  return `${JSON.stringify({ unattended: true, disk, wipe })}\n`;
+}
+
+/** The same for an installer that has failed. @throws OperatorError `install.disk` */
+export function settingsToRetry(machine: Machine): string {
+  const wipesAll = [machine.wipe ?? []].flat().some((word) => word.toLowerCase() === 'all');
+  const { path = '' } = machine.disk ?? {};
+  if (!wipesAll || !/^\/dev\/\w+$/.test(path)) return settingsOf(machine);
+  throw no(
+    'disk',
+    `${path} may be another disk in the installer than in the old system`,
+    'name it by its serial, or by /dev/disk/by-path/...',
+  );
+}
+
+/** @param output of `looking` @throws OperatorError `install.*` */
+export function planInstall(output: string, machine: Machine, wish: Wish): Plan {
+  try {
+    return planFrom(output, machine, wish);
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError || cause instanceof ZodError)) throw cause;
+    const message = 'lsblk or ip is missing or too old there: cannot read its disks and addresses';
+    throw new OperatorError({ code: 'install.system', message, fix: USE_A_MEDIUM, cause });
+  }
+}
+
+function planFrom(output: string, machine: Machine, wish: Wish): Plan {
+  const said = sayingsIn(output);
+  const facts = factsIn(output, { nowSeconds: 0, meshRange: wish.meshRange });
+  // By its agent, not by its key: that of this cluster may have been rotated.
+  if (facts.agentInstalled && !wish.reinstall)
+    throw no(
+      'node',
+      'it is a node already, and would lose its identity and its data',
+      'allow it with --reinstall',
+    );
+  const reason = whyNoKexec(
+    facts,
+    Object.values(wish.disc.parts).reduce((sum, { length }) => sum + length, 0),
+  );
+  if (reason !== undefined) throw no('kexec', `kexec is not possible: ${reason}`, USE_A_MEDIUM);
+  if (!facts.agentInstalled && facts.meshConflicts.length > 0)
+    throw no(
+      'range',
+      `it uses addresses of the mesh: ${facts.meshConflicts.join(', ')}`,
+      'set another mesh.range below node: in the definition, and build again',
+    );
+  if (said('hostkey') === '')
+    throw no('login', 'it has no Ed25519 host key for the node to keep', 'create one there: ssh-keygen -A');
+  if (said('port') === '')
+    throw no(
+      'login',
+      'its SSH server is not on port 22, where the node will answer',
+      'let sshd listen on port 22, and use that in the inventory',
+    );
+  const network = networkIn(said);
+  if (network.obstacle !== undefined) throw no('network', network.obstacle, USE_A_MEDIUM);
+  const [ownName = ''] = facts.hostname.toLowerCase().split('.');
+  const keepsName = ownName !== 'localhost' && checkHostname(ownName).length === 0;
+  const input: SeedInput = {
+    ...wish.seed,
+    hostname: machine.name !== machine.host ? machine.name : keepsName ? ownName : undefined,
+    authorizedKeys: [
+      ...new Set([...wish.seed.authorizedKeys, ...readKeyFile(Buffer.from(said('keys'))).keys]),
+    ],
+    network: wish.seed.network === 'dhcp' ? nodeNetwork(network) : wish.seed.network,
+  };
+  const { user, authorizedKeys } = input;
+  if (authorizedKeys.length === 0)
+    throw no('login', 'nobody could log in to the node', 'pass your public key with --ssh-key');
+  const mistakes = checkSeed(input);
+  if (mistakes.length > 0)
+    throw no(
+      'network',
+      'a node cannot keep its addresses',
+      'set seed.network in the definition',
+      mistakes.join('\n'),
+    );
+  const { disk, rule } = diskOf(said, machine, wish.disc.smallestDisk);
+  const mark = `${markOf(wish)} ${said('boot')}`;
+  const seed = [
+    ...seedFiles(input).map(({ path, text }) => ({
+      path,
+      text: path === 'meta-data' ? `${text}${MARK}${mark}\n` : text,
+    })),
+    { path: `${SEED_FOLDER}/${INSTALL_SETTINGS}`, text: settingsOf({ disk: rule, wipe: machine.wipe }) },
+  ];
+  const handover = { seed, user, authorizedKeys, networks: installerNetworks(network) };
+  return { disk, handover, mark, leased: input.network === 'dhcp' };
+}
+
+/** By the installer's own rules. It judges again, and then also reads the disks themselves. */
+function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machine, smallest: number) {
+  // Also in a drive for discs, which is no disk.
+  if (new RegExp(`"label": ?"${SEED_LABEL}"`, 'i').test(said('devices')))
+    throw no(
+      'seed',
+      `it has a volume labelled ${SEED_LABEL}, which the node would take for its seed`,
+      'detach that volume',
+    );
+  // Nothing uses them once the old system has stopped.
+  const disks = parseLsblk(said('devices')).map((disk) => ({ ...disk, uses: [] }));
+  const resolved = rule.path === undefined ? {} : { [rule.path]: said('resolved') || rule.path };
+  const choice = chooseDisk(disks, { disk: rule, wipe }, { smallest, medium: [], resolved });
+  const { chosen: disk, reason = '' } = choice;
+  const evidence = diskScreen(choice).join('\n');
+  if (disk === undefined)
+    throw no(
+      'disk',
+      reason.replace(INSTALL_SETTINGS, 'the inventory'),
+      'name it in the inventory: disk: {serial: SERIAL}, and wipe: SERIAL to erase its data',
+      evidence,
+    );
+  // Another kernel may give the name /dev/sda to another disk.
+  const { serial } = disk;
+  if (serial !== undefined && choice.judged.filter((it) => it.disk.serial === serial).length === 1)
+    return { disk, rule: { serial } };
+  if (disks.length === 1 || rule.path !== disk.path) return { disk, rule };
+  throw no(
+    'disk',
+    `${disk.path} has no serial of its own, and may have another name in the installer`,
+    'name it by its place: disk: {path: /dev/disk/by-path/...}',
+    evidence,
+  );
+}
+
+function no(code: string, message: string, fix: string, evidence?: string): OperatorError {
+  return new OperatorError({ code: `install.${code}`, message: `refused: ${message}`, fix, evidence });
+}

@@ -1,0 +1,44 @@
+import type { AgentStatus } from '../docker/agents.ts';
+import { OperatorError } from '../errors.ts';
+import { clock } from '../host.ts';
+import type { Machine } from './machine.ts';
+import type { Ssh } from './ssh.ts';
+import { STATUS_SCRIPT, statusIn } from './status.ts';
+
+const ANSWER_LIMIT_MS = 60_000;
+/** The first nodes wait for each other, on machines that are busy with their packages. */
+const READY_LIMIT_MS = 300_000;
+/** The agent retries what fails. */
+const REPAIR_LIMIT_MS = 60_000;
+const ASK_MS = 2_000;
+
+/** @throws OperatorError `node.*`, `ssh.*` */
+export async function statusOf(ssh: Ssh, machine: Machine): Promise<AgentStatus> {
+  const ask = { script: STATUS_SCRIPT, whenAlone: 'end' } as const;
+  return statusIn(await ssh.run(machine, ask, { asRoot: true, timeoutMs: ANSWER_LIMIT_MS }));
+}
+
+/** Until the node is a member of its cluster, or says why not. @throws OperatorError `node.*`, `ssh.*` */
+export async function untilReady(ssh: Ssh, machine: Machine, report: (text: string) => void): Promise<void> {
+  const sinceMs = clock.monotonicMs();
+  let wellMs = sinceMs;
+  for (;;) {
+    const status = await statusOf(ssh, machine);
+    if (status.state === 'ready') return;
+    report(status.conditions?.[0]?.summary ?? status.state);
+    const nowMs = clock.monotonicMs();
+    if (['starting', 'waiting'].includes(status.state)) wellMs = nowMs;
+    if (nowMs - sinceMs > READY_LIMIT_MS || nowMs - wellMs > REPAIR_LIMIT_MS) throw notReady(status);
+    await clock.pause(ASK_MS);
+  }
+}
+
+export function notReady({ state, conditions: [reason] = [] }: Pick<AgentStatus, 'state' | 'conditions'>) {
+  return new OperatorError({
+    code: 'node.not-ready',
+    exit: 'command',
+    message: `it is installed, and ${state}: ${reason?.summary ?? 'it gives no reason'}`,
+    evidence: reason?.evidence,
+    fix: 'look at it: node-agent status',
+  });
+}
