@@ -23,7 +23,7 @@ const KEY = '/life/';
 /** In the order of a life, which is theirs by name too. */
 const WRITTEN = ['first', 'while one was cut off', 'without its first leader'] as const;
 /** etcdctl gives up on a handshake after two seconds, which an emulated machine may need. */
-const PATIENCE = ['--dial-timeout=20s', '--command-timeout=60s'];
+export const PATIENCE = ['--dial-timeout=20s', '--command-timeout=60s'];
 
 /**
  * Three machines or more, that are on: they become one cluster, and stay it while a clock is an hour off, a cable is
