@@ -68,7 +68,7 @@ test('every mistake in an inventory is reported with its line', () => {
     'm:1:1: version: written for a newer Cluster-OS: this one reads version 1',
   ]);
   assert.deepEqual(mistakesOf('machines:\n- a\n- {host: b, prot: 22}\n- "-oProxyCommand=x"\n'), [
-    'm:3:13: machines[1].prot: unknown key; expected one of host, name, user, port, key, jump, labels; did you mean port?',
+    'm:3:13: machines[1].prot: unknown key; expected one of host, name, user, port, key, jump, labels, disk, wipe; did you mean port?',
     'm:4:3: machines[2]: expected a host name, an address, or a range of them such as node-[01-20], found "-oProxyCommand=x"',
   ]);
   assert.deepEqual(mistakesOf('machines:\n- n[1-3]\n- N2\n- {host: b, name: n1}\n'), [
