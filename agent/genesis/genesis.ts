@@ -87,8 +87,14 @@ function adoptable(
   observation: Observation,
 ): Extract<GenesisStep, { kind: 'adopt' }> | undefined {
   const { sightings, present } = observation;
+  // Without an expected size, a second node carries only what its founder has confirmed. That founder may have left since.
+  const hasOutlived = ({ expect, founder }: Genesis) =>
+    expect === undefined && !observation.known.includes(founder) && !present.includes(founder);
   const living = sightings
-    .map((sighting) => ({ ...sighting, confirmed: isConfirmed(sighting.genesis, sighting.carriers) }))
+    .map((sighting) => ({
+      ...sighting,
+      confirmed: isConfirmed(sighting.genesis, sighting.carriers) || hasOutlived(sighting.genesis),
+    }))
     .filter(({ genesis, carriers, confirmed }) =>
       confirmed
         ? carriers.some((id) => present.includes(id))

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { identityFromSeed } from '../identity/identity.ts';
 import { createKeeper, type Durable } from './durable.ts';
 import { createFounding } from './founding.ts';
+import { planGenesis } from './genesis.ts';
 import { signGenesis, uuidOf } from './genesis-record.ts';
 import type { Observation } from './observation.ts';
 import { observationOf } from './testing/observation.ts';
@@ -83,4 +84,10 @@ test('voters that return after a power cut wait for their quorum first', () => {
     planTwoClusters(own(), observation(HEIR, { present: [CUT_OFF.id], sightings: both })).kind,
     'leave',
   );
+});
+
+test('a new node joins the last member of a cluster whose founder has left', () => {
+  const genesis = signGenesis(SECOND, { uuid: uuid('d') });
+  const step = planGenesis({ confirmed: false, started: false }, observation(genesis), uuid('e'), 0);
+  assert.deepEqual(step, { kind: 'adopt', genesis, ask: undefined });
 });
