@@ -31,7 +31,7 @@ export function addInstall(family: Command, context: Context): void {
     .description('replace the system of machines with the image, by kexec; erases a disk of each')
     .argument('<image>', 'the .iso of the target iso')
     .option('--check', 'show which disk would be erased, and change nothing')
-    .option('--reinstall', 'also erase machines that are nodes')
+    .option('--reinstall', 'also erase machines that are nodes of another image or cluster')
     .option('--ssh-key <file...>', 'more public SSH keys that may log in')
     .option('--signed-by <file>', 'require a valid signature of the image by this public key')
     .addOption(

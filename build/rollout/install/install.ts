@@ -59,7 +59,8 @@ export async function install(
       message: 'refused: it runs the installer of another image or cluster',
       fix: 'finish that with the command that began it',
     });
-  if (inInstaller || (isOurs && !options.reinstall)) {
+  // Also with --reinstall: a repeated command must not erase the nodes that it has made.
+  if (isOurs) {
     if (onlyCheck) return { outcome: inInstaller ? 'installing' : 'unchanged', user };
     if (said('installer') === 'failed')
       await ssh.run(login, retrying(settingsToRetry(machine)), { asRoot: true });

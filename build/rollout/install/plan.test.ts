@@ -105,6 +105,8 @@ test('a machine that would not come back, or would lose data without leave, is r
   for (const [facts, reason] of refusals) assert.throws(() => plan(facts), reason);
   assert.throws(() => plan({}, { wipe: 'S2' }), { code: 'install.disk' });
   assert.throws(() => settingsToRetry(MACHINE), { code: 'install.disk' });
+  assert.throws(() => settingsToRetry({ ...MACHINE, disk: {} }), { code: 'install.disk' });
+  assert.throws(() => settingsToRetry({ ...MACHINE, wipe: ['S1', 'S2'] }), { code: 'install.disk' });
   assert.equal(plan({ agent: 'node-agent' }, {}, { reinstall: true }).disk.serial, 'S1');
 });
 

@@ -49,12 +49,13 @@ function settingsOf({ disk, wipe }: Pick<Machine, 'disk' | 'wipe'>): string {
 
 /** The same for an installer that has failed. @throws OperatorError `install.disk` */
 export function settingsToRetry(machine: Machine): string {
-  const wipesAll = [machine.wipe ?? []].flat().some((word) => word.toLowerCase() === 'all');
-  const { path = '' } = machine.disk ?? {};
-  if (!wipesAll || !/^\/dev\/\w+$/.test(path)) return settingsOf(machine);
+  // Leave for one serial names the disk too.
+  const [first = '', ...more] = [machine.wipe ?? []].flat();
+  const erasesOne = more.length === 0 && first.toLowerCase() !== 'all';
+  if (erasesOne || machine.disk?.serial !== undefined || isByPlace(machine.disk)) return settingsOf(machine);
   throw no(
     'disk',
-    `${path} may be another disk in the installer than in the old system`,
+    'the installer might choose another disk now, and erase it',
     'name it by its serial, or by /dev/disk/by-path/...',
   );
 }
@@ -101,6 +102,12 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     );
   const network = networkIn(said);
   if (network.obstacle !== undefined) throw no('network', network.obstacle, USE_A_MEDIUM);
+  if (JSON.stringify(wish.seed.network).includes('"addresses"'))
+    throw no(
+      'network',
+      'seed.network would give the same addresses to every machine',
+      'omit it: each machine keeps its own',
+    );
   const [ownName = ''] = facts.hostname.toLowerCase().split('.');
   const keepsName = ownName !== 'localhost' && checkHostname(ownName).length === 0;
   const input: SeedInput = {
@@ -116,20 +123,17 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     throw no('login', 'nobody could log in to the node', 'pass your public key with --ssh-key');
   const mistakes = checkSeed(input);
   if (mistakes.length > 0)
-    throw no(
-      'network',
-      'a node cannot keep its addresses',
-      'set seed.network in the definition',
-      mistakes.join('\n'),
-    );
+    throw no('network', 'a node cannot keep its addresses', USE_A_MEDIUM, mistakes.join('\n'));
   const { disk, rule } = diskOf(said, machine, wish.disc.smallestDisk);
+  // A disk that was shown as empty is not erased if the installer finds data on it.
+  const wipe = disk.contents.length === 0 ? undefined : machine.wipe;
   const mark = `${markOf(wish)} ${said('boot')}`;
   const seed = [
     ...seedFiles(input).map(({ path, text }) => ({
       path,
       text: path === 'meta-data' ? `${text}${MARK}${mark}\n` : text,
     })),
-    { path: `${SEED_FOLDER}/${INSTALL_SETTINGS}`, text: settingsOf({ disk: rule, wipe: machine.wipe }) },
+    { path: `${SEED_FOLDER}/${INSTALL_SETTINGS}`, text: settingsOf({ disk: rule, wipe }) },
   ];
   const handover = { seed, user, authorizedKeys, networks: installerNetworks(network) };
   return { disk, handover, mark, leased: input.network === 'dhcp' };
@@ -161,13 +165,17 @@ function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machi
   const { serial } = disk;
   if (serial !== undefined && choice.judged.filter((it) => it.disk.serial === serial).length === 1)
     return { disk, rule: { serial } };
-  if (disks.length === 1 || rule.path !== disk.path) return { disk, rule };
+  if (disks.length === 1 || isByPlace(rule)) return { disk, rule };
   throw no(
     'disk',
     `${disk.path} has no serial of its own, and may have another name in the installer`,
     'name it by its place: disk: {path: /dev/disk/by-path/...}',
     evidence,
   );
+}
+
+function isByPlace(rule: Machine['disk']): boolean {
+  return rule?.path?.startsWith('/dev/disk/') === true;
 }
 
 function no(code: string, message: string, fix: string, evidence?: string): OperatorError {
