@@ -1,12 +1,15 @@
 /** The node that has the files of the shared home directories. Part of the layer `home`. */
+
 import * as path from 'node:path';
 import { BACKUP_MARK, HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
+import { ACCOUNT_IDS } from '../agent/records/records.ts';
 import type { LayerFile } from './layer.ts';
 
 /** Where the scripts tell each other and the agent what they found. */
 export const HOME_RUN = '/run/clusteros/home';
 /** For root only. An operator may mount a disk here. */
 const DISK = path.dirname(HOME_STORE);
+const SERVED = `${DISK}/served`;
 /** Of the project quota that limits all home directories together. */
 const PROJECT = 2049;
 
@@ -90,6 +93,10 @@ set -eu
 mkdir -p ${HOME_RUN} ${DISK}
 chmod 0700 ${DISK}
 [ ! -d ${HOME_STORE} ] || exit 0
+if ! grep -q ' ${SHARED_HOMES} ' /proc/self/mounts && [ -n "$(ls ${SHARED_HOMES} 2>/dev/null)" ]; then
+  echo '${SHARED_HOMES} has home directories that would be hidden: mv -T ${SHARED_HOMES} ${HOME_STORE}' >&2
+  exit 1
+fi
 new=${HOME_STORE}.new
 [ -d $new ] || btrfs subvolume create $new 2>/dev/null || mkdir $new
 chattr +P -p ${PROJECT} $new 2>/dev/null || true
@@ -114,6 +121,9 @@ if [ -e ${HOME_RUN}/frozen ]; then
   timeout --signal=KILL 30 env --chdir=${SHARED_HOMES} mount -o remount,bind,rw ${SHARED_HOMES} || true
   rm ${HOME_RUN}/frozen
 fi
+# From now on these files may be newer than every other copy.
+: >${SERVED}
+sync ${DISK}
 # It tells a copy of these home directories from other files.
 [ -s .id ] || cat /proc/sys/kernel/random/uuid >.id
 [ -e ${BACKUP_MARK} ] || : >${BACKUP_MARK}
@@ -222,7 +232,7 @@ until [ -e ${HOME_RUN}/ready ]; do sleep 2; done
 cd ${SHARED_HOMES}
 # A program of an account with its own mounts would keep a writable one.
 is_apart() {
-  ps -e -o uid=,mntns= | awk -v ours="$(ps -o mntns= $$)" '$1 >= 20000 && $1 <= 60000 && $2 + 0 && $2 != ours + 0' | grep -q .
+  ps -e -o uid=,mntns= | awk -v ours="$(ps -o mntns= $$)" '$1 >= ${ACCOUNT_IDS.first} && $1 <= ${ACCOUNT_IDS.last} && $2 + 0 && $2 != ours + 0' | grep -q .
 }
 while grep -qs 'type: open, access: .w' /proc/fs/nfsd/clients/*/states || is_apart ||
   ! mount -o remount,bind,ro ${SHARED_HOMES} 2>/dev/null; do
@@ -250,10 +260,11 @@ copy() {
   # Without the cache of the usual mount. No user can lead root to a file of this node by a link.
   mount -t nfs4 -o vers=4.2,ro,nosharecache,nosuid,nodev "$HOME_SOURCE" $from || return
   mount -o remount,bind,ro,nosuid,nodev,nosymfollow $from || return
-  if [ -n "$(ls ${HOME_STORE})" ] && ! cmp -s $from/.id ${HOME_STORE}/.id; then
-    echo '${HOME_STORE} holds other files: move them away'
+  if [ -n "$(ls ${HOME_STORE})" ] && { [ -e ${SERVED} ] || ! cmp -s $from/.id ${HOME_STORE}/.id; }; then
+    echo '${HOME_STORE} holds other files, or those that this node once served: move them away'
     return 1
   fi
+  rm -f ${SERVED}
   if [ "$HOME_STEP" = copy ]; then
     # Root has no quota, and a full disk would stop etcd.
     need=$(($(size $from) - $(size ${HOME_STORE}) + 256))

@@ -70,7 +70,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
         if (accounts === undefined || settings === undefined) return {};
         const isShared = hasSharedHomes(settings);
         const changes = view.get('registry')?.labels?.[selfIn(view)?.identity.id ?? ''];
-        const isLogin = 'login' in changedLabels(settings.labels, changes);
+        const isLogin = changedLabels(settings.labels, changes).login === 'yes';
         const isDue = clock.monotonicMs() - (applied?.atMs ?? 0) >= VERIFY_MS;
         const isNew =
           isDue ||

@@ -110,7 +110,7 @@ export function createAccountOrders(deps: AccountDeps) {
       case 'remove-key':
         return removeKey(store, wish);
       case 'set-password':
-        await store.edit(wish.name, ({ password: _, ...record }) => ({ ...record, password: wish.password }));
+        await store.edit(wish.name, ({ link: _, ...record }) => ({ ...record, password: wish.password }));
         return { done: `${wish.name} has ${wish.password === undefined ? 'no' : 'a new'} password` };
       case 'login-link':
         return loginLink(store, wish, deps.loginPage());

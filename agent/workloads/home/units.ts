@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { HOME_STORE, MOUNT_HOME } from '../../config/home.ts';
+import { digestOfConfig } from '../../engine/child-units.ts';
 import type { NodeContext, NodeUnit } from '../workload.ts';
 import { type HomeRecord, stepOf } from './move.ts';
 import type { HomePlan, KnownNode } from './plan.ts';
@@ -53,6 +53,6 @@ function mountUnit(source: string, type: string, options: string): NodeUnit {
 }
 
 function unit(name: NodeUnit['name'], program: string, environment: Record<string, string>): NodeUnit {
-  const configDigest = createHash('sha256').update(JSON.stringify(environment)).digest('hex');
+  const configDigest = digestOfConfig(JSON.stringify(environment));
   return { name, argv: [program], environment, configDigest };
 }
