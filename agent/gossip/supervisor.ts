@@ -30,7 +30,7 @@ interface Supervisor {
 
 interface Supervised {
   readonly leaving: boolean;
-  /** As of the last look. */
+  /** As of the last look, start or stop. */
   readonly running: boolean;
   /** How long Serf may be silent now before it is started again. */
   readonly patienceMs: number;
@@ -149,7 +149,7 @@ function createWatch(serf: SerfProcess, session: Session) {
   let observedMs = Number.NEGATIVE_INFINITY;
   let expected = false;
   return {
-    isRunning: () => unit?.state === 'running',
+    isRunning: () => expected,
     /** We have started or stopped it. */
     expect(runs: boolean): void {
       unit = undefined;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
-import type { Link, Resources } from '../engine/resources.ts';
+import type { Link, Member, Resources } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
 import { identityFromSeed } from '../identity/identity.ts';
 import { clusterSubkey } from '../identity/keys.ts';
@@ -60,4 +60,10 @@ test('without a cable a running Serf keeps its address, and a stopped one waits'
   const waits = wishIn({ links: [] }, false, '192.168.1.5');
   assert.ok('code' in waits);
   assert.equal(waits.code, 'gossip.no-address');
+});
+
+test('what a stopped Serf last knew of a former identity does not keep it from starting', () => {
+  const members = [{ id: 'former', status: 'alive', address: '192.168.1.5' }] as Member[];
+  const known = { ...SERF, members, running: false, told: '192.168.1.5' };
+  assert.ok('settings' in wishFor(nodeIn(viewOf()) ?? assert.fail(), viewOf(), known, 0));
 });

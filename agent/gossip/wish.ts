@@ -53,7 +53,8 @@ export function wishFor(
     links: view.get('links') ?? [],
     contacts: view.get('contacts') ?? [],
     cards: view.get('cards') ?? [],
-    members,
+    // Without Serf the list never changes: the former identity of this machine would claim its address without end.
+    members: running ? members : [],
     current: told,
     nowMs,
   });
