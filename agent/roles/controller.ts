@@ -182,7 +182,8 @@ function outcomeOf(
   return {
     outputs: { roles: withAges(states) },
     conditions: [...results.flatMap(({ conditions }) => conditions), ...kept, ...told],
-    againMs: Math.min(...results.map(({ againMs }) => againMs), longestMs),
+    // The end of a lease is a deadline, and whole seconds would be coalesced.
+    againMs: Math.min(...results.map(({ againMs }) => againMs + 1), longestMs),
   };
 }
 
