@@ -61,7 +61,11 @@ export function createSlurmNode(
     async units(context) {
       leftIn = stateFolder(context);
       const obstacle = obstacleOf(context);
-      if (obstacle !== undefined) return obstacle;
+      if (obstacle !== undefined) {
+        // slurmd may be about to register, which it does once: with what the machine has then.
+        hardware.atMs = Number.NEGATIVE_INFINITY;
+        return obstacle;
+      }
       if (nowMs() - hardware.atMs >= LOOK_MS) hardware = { atMs: nowMs(), ...(await find()) };
       return [slurmdUnit(context, hardware)];
     },
