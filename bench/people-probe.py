@@ -41,11 +41,12 @@ def until(holds):
 def accounts():
     run('ssh-keygen', '-A')
     key = Path('/root/key.pub').read_text().strip()
-    until(Path(f'/etc/userdb/student{ACCOUNTS - 1}:students.membership').exists)
+    until(Path(f'/etc/userdb/student{ACCOUNTS - 1}.user').exists)
     os.makedirs('/run/sshd', exist_ok=True)
     run('/usr/sbin/sshd', '-p', '2201')
 
-    # The plain machine is a mount namespace of this one, with the same accounts in the usual files.
+    # The plain machine is a mount namespace of this one, with the same accounts in the usual files, and the
+    # name services of Debian.
     ours = os.open('/proc/self/ns/mnt', os.O_RDONLY)
     names = [f'student{number}' for number in range(ACCOUNTS)]
     tables = {
@@ -60,6 +61,8 @@ def accounts():
     for name, text in tables.items():
         Path(f'/root/{name}').write_text(Path(f'/etc/{name}').read_text() + text)
         run('mount', '--bind', f'/root/{name}', f'/etc/{name}')
+    Path('/root/nsswitch.conf').write_text(Path('/etc/nsswitch.conf').read_text().replace('[SUCCESS=merge] cache', 'systemd'))
+    run('mount', '--bind', '/root/nsswitch.conf', '/etc/nsswitch.conf')
     run('mount', '-t', 'tmpfs', 'none', '/etc/userdb')
     Path('/etc/plain_keys').write_text(key)
     run('/usr/sbin/sshd', '-p', '2202', '-oAuthorizedKeysCommand=none', '-oAuthorizedKeysFile=/etc/plain_keys')

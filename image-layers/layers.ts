@@ -6,6 +6,7 @@ import { base } from './base.ts';
 import { consensus } from './consensus.ts';
 import { container } from './container.ts';
 import { gateway } from './gateway.ts';
+import { groupTable } from './group-table.ts';
 import { hardware } from './hardware.ts';
 import { home } from './home.ts';
 import { jobLogins } from './job-logins.ts';
@@ -19,11 +20,10 @@ import { roles } from './roles.ts';
 import { slurm } from './slurm.ts';
 import { virtual } from './virtual.ts';
 
-/** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
-const METAL = [
-  base,
-  hardware,
+/** What makes a node of a system that boots. */
+const NODE = [
   accounts,
+  groupTable,
   mesh,
   consensus,
   agent,
@@ -39,70 +39,19 @@ const METAL = [
   jobLogins,
 ] as const;
 
+/** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
+const METAL = [base, hardware, ...NODE] as const;
+
 /** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
 const LAYERS = {
-  qcow2: [
-    base,
-    virtual,
-    accounts,
-    mesh,
-    consensus,
-    agent,
-    roles,
-    nodeMetrics,
-    gateway,
-    slurm,
-    accounting,
-    mpi,
-    k3s,
-    home,
-    jupyterhub,
-    jobLogins,
-  ],
+  qcow2: [base, virtual, ...NODE],
   // The same packages, so that both come from one tree.
-  docker: [
-    base,
-    virtual,
-    accounts,
-    mesh,
-    consensus,
-    agent,
-    roles,
-    nodeMetrics,
-    gateway,
-    slurm,
-    accounting,
-    mpi,
-    k3s,
-    home,
-    jupyterhub,
-    jobLogins,
-    container,
-  ],
+  docker: [base, virtual, ...NODE, container],
   usb: METAL,
   iso: METAL,
 } as const satisfies Record<string, readonly Layer[]>;
 
-export const ALL_LAYERS: readonly Layer[] = [
-  base,
-  virtual,
-  hardware,
-  accounts,
-  mesh,
-  consensus,
-  agent,
-  roles,
-  slurm,
-  accounting,
-  mpi,
-  k3s,
-  home,
-  jupyterhub,
-  jobLogins,
-  nodeMetrics,
-  gateway,
-  container,
-];
+export const ALL_LAYERS: readonly Layer[] = [base, virtual, hardware, ...NODE, container];
 
 /** Layers that a definition may leave out. */
 const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub', 'job_logins'] as const;
@@ -131,5 +80,5 @@ export function adoptedLayers(
   ];
 }
 
-/** The environment of notebooks is made inside an image, and who may log in stays the decision of the machine. */
-const IMAGE_ONLY: readonly Layer[] = [base, virtual, jupyterhub, jobLogins];
+/** The environment of notebooks is made inside an image; name services and logins stay the decision of the machine. */
+const IMAGE_ONLY: readonly Layer[] = [base, virtual, groupTable, jupyterhub, jobLogins];

@@ -25,8 +25,8 @@ const VERIFY_MS = 600_000;
 const LOOK_MS = 60_000;
 /** For logins that were under way. */
 const SOON_MS = 1_000;
-/** Of a file; a record of the largest account has less. */
-const LIMIT = 32 * 1024;
+/** Of a file; the table of groups is the largest. */
+const LIMIT = 4 * 1024 * 1024;
 
 /** Writes the accounts of the cluster for this node's system, and ends the sessions of those that are closed. */
 export function createAccounts(paths: AccountPaths, sessions: Sessions): AccountsPart {

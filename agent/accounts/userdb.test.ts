@@ -6,7 +6,7 @@ import type { SmallFile } from '../host/small-files.ts';
 import { smallFiles } from '../host.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { planRecords, recordsOf } from './userdb.ts';
+import { GROUP_TABLE, planRecords, recordsOf } from './userdb.ts';
 
 const HASH = '$y$j9T$abcdefghijklmnopqrstu.$7uryFExhLbAhrpK1WytVzeNObCUVaK3VoKccP3fJEIB';
 const ACCOUNTS: Accounts = {
@@ -57,11 +57,18 @@ test('memberships name groups that exist, and a disabled account has neither key
   assert.deepEqual(fieldsOf(files, 'ben.user-privileged').privileged, {});
 });
 
+test('the table of groups has the same groups and members as the records', () => {
+  assert.deepEqual(recordsOf(ACCOUNTS, new Set(['ben']), false).get(GROUP_TABLE), {
+    text: '# org.clusteros.node-agent\nanna:x:20000:\nsudo:x:27:anna\nk3s-admin:x:877:\nstudents:x:20002:anna\n',
+    mode: 0o644,
+  });
+});
+
 test('an account or group that the system of a node has itself is left out there', () => {
   const files = recordsOf(ACCOUNTS, new Set(['anna', 'students']), false);
   assert.deepEqual([...files.keys()].sort(), [
     ...['20001.group', '20001.user', '20001.user-privileged'],
-    ...['ben.group', 'ben.user', 'ben.user-privileged'],
+    ...['ben.group', 'ben.user', 'ben.user-privileged', GROUP_TABLE],
   ]);
 });
 
@@ -88,7 +95,12 @@ test('files of others in the folder stay, also where an account has their name',
   assert.equal(await apply(ACCOUNTS), 2);
 
   await apply({ nextId: 20_010, users: [], groups: [] });
-  assert.deepEqual(readdirSync(userdb).sort(), ['ben.user', 'zoe.user', 'zoe:docker.membership']);
+  assert.deepEqual(readdirSync(userdb).sort(), [
+    'ben.user',
+    GROUP_TABLE,
+    'zoe.user',
+    'zoe:docker.membership',
+  ]);
 });
 
 test('a thousand accounts take little processor time', async (t) => {

@@ -24,15 +24,17 @@ export function recordsOf(
   isShared: boolean,
 ): Records {
   const shown = groups.filter((it) => !isTaken(it, system));
-  const names = new Map([...SYSTEM_GROUPS, ...shown].map(({ id, name }) => [id, name]));
-  const files = new Map<string, SmallFile>();
-  for (const { name, id } of shown) addGroup(files, name, id);
-  for (const user of users.filter((it) => !isTaken(it, system))) {
-    addGroup(files, user.name, user.id);
-    addUser(files, user, isShared);
-    for (const group of user.groups.flatMap((id) => names.get(id) ?? []))
-      files.set(`${user.name}:${group}.membership`, record({}));
-  }
+  const people = users.filter((it) => !isTaken(it, system));
+  const shared = [...SYSTEM_GROUPS, ...shown].map((group) => ({
+    ...group,
+    members: people.filter((user) => user.groups.includes(group.id)).map(({ name }) => name),
+  }));
+  // First: an account must not appear without its groups. Long lines come last, where few lookups read them.
+  const files = new Map([[GROUP_TABLE, tableOf([...people, ...shared])]]);
+  for (const { name, id } of [...shown, ...people]) addGroup(files, name, id);
+  for (const { name, members } of shared)
+    for (const member of members) files.set(`${member}:${name}.membership`, record({}));
+  for (const user of people) addUser(files, user, isShared);
   return files;
 }
 
@@ -46,6 +48,14 @@ export const LOGIN_NODE = 'clusteros.login-node';
 
 export function withLoginNode(records: Records): Records {
   return new Map(records).set(LOGIN_NODE, record({}));
+}
+
+/** The groups once more, as group(5), for the layer `group_table`. */
+export const GROUP_TABLE = 'clusteros.group-table';
+
+function tableOf(groups: readonly { name: string; id: number; members?: readonly string[] }[]): SmallFile {
+  const lines = groups.map(({ name, id, members = [] }) => `${name}:x:${id}:${members.join()}\n`);
+  return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
 }
 
 function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number): void {

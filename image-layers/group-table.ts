@@ -1,0 +1,33 @@
+import { GROUP_TABLE } from '../agent/accounts/userdb.ts';
+import type { Layer } from './layer.ts';
+
+/**
+ * nss-systemd (257) lists all of /etc/userdb for each lookup of a group: with 1,000 accounts `id` takes twenty times as
+ * long, and `ls -l /home` pays that for each line. libnss-cache reads one file, which the agent writes with the records.
+ */
+export const groupTable: Layer = {
+  name: 'group_table',
+  summary: 'fast lookups of the groups of the cluster',
+  packages: { all: ['libnss-cache'] },
+  files: [
+    {
+      path: '/etc/nsswitch.conf',
+      mode: 0o644,
+      text: `passwd:    files systemd
+group:     files [SUCCESS=merge] cache
+shadow:    files systemd
+gshadow:   files systemd
+hosts:     files myhostname resolve [!UNAVAIL=return] dns
+networks:  files
+protocols: files
+services:  files
+ethers:    files
+rpc:       files
+netgroup:  files
+`,
+    },
+  ],
+  links: [{ path: '/etc/group.cache', target: `userdb/${GROUP_TABLE}` }],
+  units: [],
+  removes: [],
+};
