@@ -108,7 +108,7 @@ test('disabling ends all sessions, and says which nodes have not confirmed it', 
   const everywhere = station(t);
   await everywhere.add('anna');
   assert.deepEqual(await everywhere.change({ act: 'disable', name: 'anna' }), {
-    done: 'anna is disabled; it has no session on any node',
+    done: 'anna is disabled; every node has ended its sessions, then its jobs, then its notebook',
     note: 'Waiting jobs that are held until the account is enabled: 2.',
   });
   assert.deepEqual(everywhere.loggedOut, [20_000]);

@@ -76,7 +76,10 @@ export function createAccountOrders(deps: AccountDeps) {
     ].filter((note) => note !== false);
     const done = act === 'remove' ? `removed the account ${name}` : `${name} is disabled`;
     return {
-      done: late.length > 0 ? done : `${done}; it has no session on any node`,
+      done:
+        late.length > 0
+          ? done
+          : `${done}; every node has ended its sessions, then its jobs, then its notebook`,
       ...(notes.length > 0 ? { note: notes.join('\n') } : {}),
     };
   };

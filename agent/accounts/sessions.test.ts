@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { eventually } from '../../test/cluster/waits.ts';
 import { SESSIONS } from './sessions.ts';
@@ -27,4 +28,19 @@ test('all processes of an account are ended, but not those of its id in a contai
     deadlineMs: 10_000,
   });
   assert.ok(!(await SESSIONS.list()).includes(id));
+});
+
+test('sessions end before jobs, and jobs before notebooks', async (t) => {
+  if (process.getuid?.() !== 0) return t.skip('only root can become another user');
+  const id = 59_998;
+  const script = 'printf $0 >/proc/self/comm; trap "echo $0; exit" TERM; echo; sleep 60 & wait; sleep 1';
+  const said: string[] = [];
+  for (const name of ['notebook', 'slurmstepd', 'bash']) {
+    const child = spawn('sh', ['-c', script, name], { uid: id, cwd: '/' });
+    t.after(() => child.kill('SIGKILL'));
+    await once(child.stdout, 'data');
+    child.stdout.on('data', (text) => said.push(String(text).trim()));
+  }
+  await SESSIONS.end(id);
+  assert.deepEqual(said, ['bash', 'slurmstepd', 'notebook']);
 });

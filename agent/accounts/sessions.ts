@@ -1,3 +1,4 @@
+import type { UserProcess } from '../host/user-processes.ts';
 import { children, clock, userProcesses } from '../host.ts';
 import { ACCOUNT_IDS } from '../records/records.ts';
 
@@ -5,12 +6,16 @@ import { ACCOUNT_IDS } from '../records/records.ts';
 export interface Sessions {
   /** Ids of accounts that have a process. */
   readonly list: () => Promise<readonly number[]>;
-  /** Ends all processes of an account. */
+  /** Ends all processes of an account: sessions, which could start jobs, then jobs, then notebooks. */
   readonly end: (id: number) => Promise<void>;
 }
 
-/** For programs to exit; then they are killed. */
-const POLITE_MS = 5_000;
+/** What the server of a notebook calls its process: image-layers/jupyterhub-jobs.ts. */
+const NOTEBOOK_PROCESS = 'notebook';
+/** The order in which they end. */
+const TURNS = { session: 1, job: 2, notebook: 3 };
+/** For the programs of one turn to exit; then they are killed. */
+const POLITE_MS = 4_000;
 const LOOK_MS = 250;
 
 export const SESSIONS: Sessions = {
@@ -19,19 +24,34 @@ export const SESSIONS: Sessions = {
     return [...users].filter((id) => id >= ACCOUNT_IDS.first && id <= ACCOUNT_IDS.last);
   },
   async end(id) {
-    await signalAll(id, 'SIGTERM');
-    const endMs = clock.monotonicMs() + POLITE_MS;
-    while (clock.monotonicMs() < endMs) {
-      if (!(await userProcesses()).some(({ user }) => user === id)) return;
-      await clock.pause(LOOK_MS);
+    for (const turn of Object.values(TURNS)) {
+      const due = async () => dueAt(turn, id, await userProcesses());
+      signalAll(await due(), 'SIGTERM');
+      const endMs = clock.monotonicMs() + POLITE_MS;
+      while ((await due()).length > 0 && clock.monotonicMs() < endMs) await clock.pause(LOOK_MS);
+      signalAll(await due(), 'SIGKILL');
     }
-    await signalAll(id, 'SIGKILL');
   },
 };
 
-async function signalAll(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  for (const { pid, user } of await userProcesses()) {
-    const process = user === id ? children.identify(pid) : undefined;
+/** A process can take any name, but that only delays its end: the last turn has all of them. */
+function dueAt(turn: number, id: number, all: readonly UserProcess[]): UserProcess[] {
+  const byPid = new Map(all.map((it) => [it.pid, it]));
+  const turnOf = (process: UserProcess) => {
+    const seen = new Set<UserProcess>();
+    for (let it = byPid.get(process.pid); it && !seen.has(it); it = byPid.get(it.parent)) {
+      if (it.name === NOTEBOOK_PROCESS) return TURNS.notebook;
+      if (it.name === 'slurmstepd') return TURNS.job;
+      seen.add(it);
+    }
+    return TURNS.session;
+  };
+  return all.filter((it) => it.user === id && turnOf(it) <= turn);
+}
+
+function signalAll(processes: readonly UserProcess[], signal: 'SIGTERM' | 'SIGKILL'): void {
+  for (const { pid } of processes) {
+    const process = children.identify(pid);
     if (process !== undefined) children.sendSignal(process, signal);
   }
 }

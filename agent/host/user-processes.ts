@@ -1,7 +1,10 @@
 import { ofEveryProcess } from './command-lines.ts';
 
-interface UserProcess {
+export interface UserProcess {
   readonly pid: number;
+  readonly parent: number;
+  /** Of its program, up to 15 characters. */
+  readonly name: string;
   /** The real user. */
   readonly user: number;
 }
@@ -14,6 +17,10 @@ export async function userProcesses(): Promise<readonly UserProcess[]> {
   return [...(await ofEveryProcess('status')).values()].flatMap((status) => {
     const user = /^Uid:\s+(\d+)/m.exec(status)?.[1];
     const pid = /^NSpid:\s+(\d+)$/m.exec(status)?.[1];
-    return user === undefined || pid === undefined ? [] : [{ pid: Number(pid), user: Number(user) }];
+    if (user === undefined || pid === undefined) return [];
+    const name = /^Name:\s+(.*)/m.exec(status)?.[1] ?? '';
+    return [
+      { pid: Number(pid), parent: Number(/^PPid:\s+(\d+)/m.exec(status)?.[1]), name, user: Number(user) },
+    ];
   });
 }
