@@ -43,7 +43,7 @@ export type AgentStatus = z.infer<typeof statusSchema>;
 
 const ANSWER_LIMIT_MS = 20_000;
 /** What the agent last wrote, see agent/api/last-known.ts, and ms since boot. */
-const WRITTEN = ['cat', '/run/clusteros/status.json', '/proc/uptime'];
+export const PRINT_STATUS = ['cat', '/run/clusteros/status.json', '/proc/uptime'];
 const writtenSchema = z.looseObject({ atMs: z.number(), status: statusSchema });
 /** An agent that is well writes it every two to four seconds. */
 const FRESH_MS = 10_000;
@@ -62,7 +62,7 @@ export async function agentStatus(engine: Engine, container: string): Promise<Ag
 }
 
 async function askAgent(engine: Engine, container: string): Promise<AgentStatus | string> {
-  const written = await engine.try(['exec', container, ...WRITTEN], { timeoutMs: ANSWER_LIMIT_MS });
+  const written = await engine.try(['exec', container, ...PRINT_STATUS], { timeoutMs: ANSWER_LIMIT_MS });
   const fresh = freshIn(written.stdout);
   if (fresh !== undefined) return fresh;
   const argv = ['exec', container, 'node-agent', 'status', '--json'];
@@ -70,7 +70,7 @@ async function askAgent(engine: Engine, container: string): Promise<AgentStatus 
   return statusOrReason(exitCode, stdout, stderr);
 }
 
-/** The status in what {@link WRITTEN} prints, unless it is old. Pure. */
+/** The status in what {@link PRINT_STATUS} prints, unless it is old. Pure. */
 export function freshIn(text: string): AgentStatus | undefined {
   const [line = '', uptime = ''] = text.split('\n');
   const written = writtenSchema.safeParse(parsed(line));

@@ -1,7 +1,8 @@
 /** What a machine is: a script that only looks, and what its words mean. Pure. */
+
 import { z } from 'zod';
 import { formatIPv4, inNetwork, parseNetwork } from '../../settings/ipv4.ts';
-import { type AgentStatus, freshIn } from '../docker/agents.ts';
+import { type AgentStatus, freshIn, PRINT_STATUS } from '../docker/agents.ts';
 
 /** Each fact begins with a line that starts with the record separator; a program that is missing says nothing. */
 export const FACT = `fact() { name=$1; shift; printf '\\036%s\\n' "$name"; "$@" 2>/dev/null; }`;
@@ -27,7 +28,7 @@ fact addresses ip -4 -o address show
 fact routes ip -4 route show
 fact root sh -c '[ "$(id -u)" = 0 ] || sudo -n true && echo yes'
 fact agent sh -c 'command -v node-agent'
-fact status sh -c 'cat /run/clusteros/status.json /proc/uptime || sudo -n cat /run/clusteros/status.json /proc/uptime'
+fact status sh -c '${PRINT_STATUS.join(' ')} || sudo -n ${PRINT_STATUS.join(' ')}'
 fact time date +%s
 `;
 

@@ -1,5 +1,7 @@
 /** What looks at the agent of a node, and what replaces it. The second needs no agent that works. Pure. */
+
 import { AGENT_PATH } from '../../../image-layers/agent.ts';
+import { PRINT_STATUS } from '../../docker/agents.ts';
 import { FACT } from '../facts.ts';
 import { ONE_CHANGE, type RemoteProgram, SENT } from '../remote-program.ts';
 import type { Piece } from './difference.ts';
@@ -22,7 +24,7 @@ export const AGENT_FACT = `${DIGEST}\nfact digest digest`;
 const COMPARE = `
 ${FACT}
 ${AGENT_FACT}
-fact status cat /run/clusteros/status.json /proc/uptime
+fact status ${PRINT_STATUS.join(' ')}
 [ "$(digest)" = "$1" ] || fact chunks $agent chunks $agent
 `;
 

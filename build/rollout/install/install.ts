@@ -62,8 +62,7 @@ export async function install(
   // Also with --reinstall: a repeated command must not erase the nodes that it has made.
   if (isOurs) {
     if (onlyCheck) return { outcome: inInstaller ? 'installing' : 'unchanged', user };
-    if (said('installer') === 'failed')
-      await ssh.run(login, retrying(settingsToRetry(machine)), { asRoot: true });
+    if (said('installer') === 'failed') await retry(ssh, login);
     const { id } = await follow(
       ssh,
       { logins: [login, machine], mark: said('mark'), waitMs, signal },
@@ -88,6 +87,18 @@ export async function install(
     });
   const { id } = await follow(ssh, { logins, mark: own, oldBoot: said('boot'), waitMs, signal }, report);
   return { outcome: 'installed', user, id };
+}
+
+async function retry(ssh: Ssh, machine: Machine): Promise<void> {
+  const { exitCode, stderr } = await ssh.run(machine, retrying(settingsToRetry(machine)), { asRoot: true });
+  if (exitCode === 0) return;
+  throw new OperatorError({
+    code: 'install.failed',
+    exit: 'command',
+    message: 'the installer could not be started again; the machine stays in it',
+    evidence: lastLines(stderr),
+    fix: 'run the same command again',
+  });
 }
 
 /** Exit code after SIGTERM. */

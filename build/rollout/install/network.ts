@@ -118,9 +118,9 @@ export function installerNetworks({ cards }: Network): string[] {
 
 /** The network-config of a seed that keeps fixed addresses. */
 export function nodeNetwork({ cards, resolvers }: Network): 'dhcp' | Record<string, unknown> {
-  const fixed = cards.filter(({ addresses }) => addresses.some(({ leased }) => !leased));
-  if (fixed.length === 0) return 'dhcp';
-  const ethernets = fixed.map(({ mac, mtu, addresses, routes }, index) => [
+  if (cards.every(({ addresses }) => addresses.every(({ leased }) => leased))) return 'dhcp';
+  // Cards with a lease too: this takes the place of DHCP on all of them.
+  const ethernets = cards.map(({ mac, mtu, addresses, routes }, index) => [
     `lan${index}`,
     {
       match: { macaddress: mac },

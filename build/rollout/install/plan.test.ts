@@ -87,6 +87,15 @@ test('a leased address is fixed for the installer only', () => {
   assert.match(handover.networks.join(), /^Address=192\.168\.1\.10\/24$/m);
 });
 
+test('a card with a lease keeps DHCP beside one with a fixed address', () => {
+  const second = links(true).replace('eno1', 'eno2').replace(':56', ':57').replace('.1.10', '.2.10');
+  const { seed } = plan({
+    links: JSON.stringify([links(false), second].flatMap((it) => JSON.parse(it))),
+  }).handover;
+  const { lan0, lan1 } = parse(seed.find(({ path }) => path === 'network-config')?.text ?? '').ethernets;
+  assert.deepEqual([lan0.dhcp4, lan1.dhcp4], [false, true]);
+});
+
 test('a machine that would not come back, or would lose data without leave, is refused', () => {
   const refusals = [
     [{ agent: 'node-agent' }, /a node already/],

@@ -1,6 +1,8 @@
 /** The programs of an installation: for the old system, for the installer and for the node. Pure. */
+
 import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
 import { AGENT_STATE } from '../../../image-layers/state.ts';
+import { PRINT_STATUS } from '../../docker/agents.ts';
 import { FACT, FACTS_SCRIPT } from '../facts.ts';
 import { ONE_CHANGE, type RemoteProgram, SENT } from '../remote-program.ts';
 import type { Disc, Extent } from './disc.ts';
@@ -31,7 +33,7 @@ fi
 `;
 
 export const WATCHING: RemoteProgram = {
-  script: `${FACT}${STAGE_FACTS}fact status cat /run/clusteros/status.json /proc/uptime`,
+  script: `${FACT}${STAGE_FACTS}fact status ${PRINT_STATUS.join(' ')}`,
   whenAlone: 'end',
 };
 
