@@ -37,7 +37,7 @@ for (const [name, plan, places, asRoot, below] of [
 test('the hooks get the time, the base and the folders', () => {
   const env: Record<string, string> = hookEnvironment(
     { plan: PLAN, epoch: 5, packages: PLAN.packages, below: undefined },
-    { work: '/w', debs: '/d' },
+    { work: '/w', recipe: '/r', debs: '/d' },
   );
   assert.deepEqual(
     ['SOURCE_DATE_EPOCH', 'TMPDIR', 'CLUSTEROS_BASE', 'CLUSTEROS_DEBS', 'CLUSTEROS_INITRAMFS'].map(

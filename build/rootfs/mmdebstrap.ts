@@ -55,17 +55,18 @@ export function mmdebstrapArgv({ plan, packages, below }: Making, places: Places
   return [...IN_OWN_NAMESPACES, ...inTmpfs, ...command];
 }
 
-interface HookInput {
-  readonly work: string;
+interface HookInput extends Pick<Places, 'work' | 'recipe'> {
   /** Archive files of earlier builds. */
   readonly debs: string;
 }
 
-/** The environment of the hooks. */
+/** The environment of mmdebstrap and its hooks. */
 export function hookEnvironment({ plan, epoch, packages, below }: Making, given: HookInput) {
   return {
     ...(below === undefined ? {} : { CLUSTEROS_BELOW: below, CLUSTEROS_MORE: packages.join(' ') }),
     SOURCE_DATE_EPOCH: String(epoch),
+    PERL5LIB: path.join(given.recipe, 'hooks'),
+    PERL5OPT: '-MLargeCopies',
     TMPDIR: given.work,
     CLUSTEROS_BASE: plan.base.name,
     CLUSTEROS_DEBS: given.debs,

@@ -109,7 +109,7 @@ async function make(making: Making, folder: string, options: PackagesOptions): P
         [...ENDS_WITH_US, ...mmdebstrapArgv(stage, { ...place, tar: path.join(folder, TAR) }, asRoot)],
         {
           env: {
-            ...hookEnvironment(stage, { work: place.work, debs }),
+            ...hookEnvironment(stage, { ...place, debs }),
             // Not as options of apt: those are arguments, which every user can read, and a file of the image.
             ...proxies,
           },
