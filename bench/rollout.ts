@@ -3,7 +3,7 @@
  * bytes of an update of the agent.
  *
  * Real machines each have processors; containers share ours. So "one alone" is taken as the longer of two times: what
- * one container takes, and the processor time that it uses for that, times the hosts, divided by our processors.
+ * one container takes, and the processor time that both ends use for that, times the hosts, divided by our processors.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -116,10 +116,10 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return clock.monotonicMs() - startMs;
 }
 
-/** Of all that has run on it and was awaited, or still runs: proc_pid_stat(5), in hundredths of a second. */
+/** Of all that has run on it, and of the rollouts and their ssh here: proc_pid_stat(5), in hundredths of a second. */
 async function processorMs(host: PlainHost): Promise<number> {
   const lines = (await host.sh('cat /proc/[0-9]*/stat || :')).trim().split('\n');
-  const ticks = lines.flatMap((line) =>
+  const ticks = [...lines, readFileSync('/proc/self/stat', 'utf8')].flatMap((line) =>
     line
       .replace(/^.*\) /, '')
       .split(' ')

@@ -1,10 +1,18 @@
 // needs: images, cpu 2, memory 3 GiB
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { bootsWithoutNas, jobSurvives, OUTAGES, onlyOwnersEnter } from '../cluster/home/outages.ts';
+import { chooseAccelerator } from '../../qemu/accel.ts';
+import {
+  bootsWithoutNas,
+  jobSurvives,
+  OUTAGES,
+  onlyOwnersEnter,
+  timedLogins,
+} from '../cluster/home/outages.ts';
 import { pairOptions, shareHomes } from '../cluster/home/pair.ts';
 import { homesMove, limitsHold, snapshotsRotate } from '../cluster/home/storage.ts';
 import { withMachines } from '../cluster/qemu/with-machines.ts';
@@ -36,9 +44,12 @@ test('two machines share their home directories', {
         loginsMs.push(...(await jobSurvives(pair, outage)));
       });
     }
-    await t.test('none of those logins took more than 5 s', (t) => {
-      t.diagnostic(`by su and SSH in turn, ms: ${loginsMs.join(' ')}`);
-      assert.ok(loginsMs.length > 0 && Math.max(...loginsMs) <= LOGIN_MS);
+    await t.test('none of those logins took more than 5 s, beyond what emulation costs', async (t) => {
+      const usualMs = await timedLogins(pair.client, 4, /nfs/);
+      t.diagnostic(`by su and SSH in turn, ms: ${loginsMs.join(' ')}; with the server: ${usualMs.join(' ')}`);
+      // Without KVM a login takes seconds also while the server answers.
+      const emulationMs = (await chooseAccelerator()).accel === 'kvm' ? 0 : Math.max(...usualMs);
+      assert.ok(loginsMs.length > 0 && Math.max(...loginsMs) <= LOGIN_MS + emulationMs);
     });
     await step('full home directories leave room for etcd, and status asks for a backup', () =>
       limitsHold(pair),

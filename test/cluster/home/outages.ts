@@ -1,5 +1,7 @@
 /** The server of the home directories is away. */
+
 import assert from 'node:assert/strict';
+import { parse } from 'yaml';
 import { eventually } from '../waits.ts';
 import { asUser, HOME, IN_TIME, login, logsInOn, mounted, type Pair, shows } from './pair.ts';
 
@@ -50,6 +52,17 @@ export async function onlyOwnersEnter({ server, client }: Pair): Promise<void> {
   assert.match((await client.exec(asUser('anna', 'bash'), { input })).stderr, /No route to host/);
 }
 
+/** By su and SSH in turn. @returns ms of each */
+export async function timedLogins(client: Pair['client'], count: number, sees: RegExp): Promise<number[]> {
+  const tookMs: number[] = [];
+  while (tookMs.length < count) {
+    const beganMs = performance.now();
+    assert.match(await login(client, tookMs.length % 2 === 0 ? 'su' : 'ssh'), sees);
+    tookMs.push(Math.round(performance.now() - beganMs));
+  }
+  return tookMs;
+}
+
 /** @returns how long each of ten logins took meanwhile, in ms */
 export async function jobSurvives(pair: Pair, outage: Outage): Promise<number[]> {
   const { server, client } = pair;
@@ -64,12 +77,7 @@ export async function jobSurvives(pair: Pair, outage: Outage): Promise<number[]>
   await eventually('the job writes', async () => (await confirmed()) > 3, IN_TIME);
   await outage.begin(pair);
 
-  const tookMs: number[] = [];
-  while (tookMs.length < 10) {
-    const beganMs = performance.now();
-    assert.match(await login(client, tookMs.length % 2 === 0 ? 'su' : 'ssh'), TEMPORARY);
-    tookMs.push(Math.round(performance.now() - beganMs));
-  }
+  const tookMs = await timedLogins(client, 10, TEMPORARY);
   await client.must(['sudo', '--user=anna', 'true']);
   await shows(client, 'home.silent');
   assert.match(await client.must(['node-agent', 'status']), /home\.silent/);
@@ -88,10 +96,9 @@ export async function jobSurvives(pair: Pair, outage: Outage): Promise<number[]>
 /** The server stands for a NAS: the client knows its address only, and its port drops all packets. */
 export async function bootsWithoutNas({ server, client }: Pair): Promise<void> {
   const source = `${(await server.agentStatus()).mesh?.address}:/`;
-  await client.writeFile(
-    client.paths.config,
-    `workloads: { home: { server: "", quota: 0, mount: { source: "${source}" } } }\n`,
-  );
+  const settings = await client.readText(client.paths.config);
+  const workloads = { home: { mount: { source } } };
+  await client.writeFile(client.paths.config, JSON.stringify({ ...parse(settings), workloads }));
   const input =
     'table inet away { chain input { type filter hook input priority -1; tcp dport 2049 drop; }; }\n';
   await server.must(['nft', '--file', '-'], { input });
@@ -119,7 +126,7 @@ export async function bootsWithoutNas({ server, client }: Pair): Promise<void> {
   // The default of NFS, not the options of a server among the nodes.
   assert.match(await client.must(['findmnt', '--types=nfs4', '--output=OPTIONS']), /timeo=600/);
 
-  await client.must(['rm', client.paths.config]);
+  await client.writeFile(client.paths.config, settings);
   await client.must(['systemctl', 'restart', 'node-agent']);
   await eventually('it is a usual client', () => client.must(['findmnt', '--options=timeo=100']), IN_TIME);
 }

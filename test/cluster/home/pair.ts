@@ -22,13 +22,13 @@ const CLUSTER_YAML = `name: coshome
 layers: { home: true, slurm: false }
 packages: [btrfs-progs]
 disk: { size: 8GiB }
+node: { workloads: { home: { server: serves=home, quota: 1.25 } } }
 `;
 const NODE_YAML = `consensus: { expect: 2, timers: slowest }
 users: [{ name: anna }]
 workloads:
   node-metrics: { enabled: false }
   page: { enabled: false }
-  home: { server: serves=home, quota: 1.25 }
 `;
 
 /** Builds the image into the folder. @param more lines of node.yaml */
