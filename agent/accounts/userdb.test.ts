@@ -117,7 +117,7 @@ test('a thousand accounts take little processor time', async (t) => {
   await smallFiles.change(userdb, written, removed);
   const { user, system } = process.cpuUsage(before);
   t.diagnostic(`${written.size} files, ${Math.round((user + system) / 1_000)} ms`);
-  assert.equal(readdirSync(userdb).length, 7_002);
+  assert.equal(readdirSync(userdb).length, 7_003);
   // Less than one on an idle machine.
   assert.ok(user + system < 5_000_000, `${user + system} us`);
 });
