@@ -22,7 +22,7 @@ export const packerInputsSchema = z.strictObject({
     .array(
       z.strictObject({
         /** Below upload/layers: `10-base`. */
-        folder: z.string().regex(/^\d\d-[a-z0-9-]+$/),
+        folder: z.string().regex(/^\d\d-[a-z0-9_-]+$/),
         summary: z.string(),
       }),
     )

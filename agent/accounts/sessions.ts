@@ -26,10 +26,14 @@ export const SESSIONS: Sessions = {
   async end(id) {
     for (const turn of Object.values(TURNS)) {
       const due = async () => dueAt(turn, id, await userProcesses());
-      signalAll(await due(), 'SIGTERM');
+      let left = await due();
+      signalAll(left, 'SIGTERM');
       const endMs = clock.monotonicMs() + POLITE_MS;
-      while ((await due()).length > 0 && clock.monotonicMs() < endMs) await clock.pause(LOOK_MS);
-      signalAll(await due(), 'SIGKILL');
+      while (left.length > 0 && clock.monotonicMs() < endMs) {
+        await clock.pause(LOOK_MS);
+        left = await due();
+      }
+      signalAll(left, 'SIGKILL');
     }
   },
 };

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { BASE_NAMES, type BaseName } from '../../image-layers/layer.ts';
+import { ALL_LAYERS } from '../../image-layers/layers.ts';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { makePlan } from '../definition/make-plan.ts';
@@ -43,6 +44,12 @@ for (const base of BASE_NAMES) {
     await run(['packer', 'fmt', '-check', `${base}.pkr.hcl`], { cwd: work, env });
   });
 }
+
+test('the layers that are off by default are rendered too', async () => {
+  const plan = { ...planOf('debian-13'), layers: ALL_LAYERS };
+  const rendered = await renderFolder(plan, { packer: PACKER_16, epoch: 5 });
+  assert.match(rendered.find((file) => file.path === 'clusteros.pkr.hcl')?.text ?? '', /\d-job_logins/);
+});
 
 test('the layers contain every file, link, unit and removal of the plan, in order', () => {
   const plan = planOf('debian-13');
