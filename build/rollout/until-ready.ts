@@ -10,11 +10,22 @@ const ANSWER_LIMIT_MS = 60_000;
 const READY_LIMIT_MS = 300_000;
 /** The agent retries what fails. */
 const REPAIR_LIMIT_MS = 60_000;
-const ASK_MS = 2_000;
+const ASK_MS = 500;
+/** The machine itself waits up to ten seconds: each login costs it more than that. */
+const STATUS_WHEN_READY = `
+for _ in $(seq 20); do
+  ! grep -qsF '"state":"ready"' /run/clusteros/status.json || break
+  sleep 0.5
+done
+${STATUS_SCRIPT}`;
 
 /** @throws OperatorError `node.*`, `ssh.*` */
-export async function statusOf(ssh: Ssh, machine: Machine): Promise<AgentStatus> {
-  const ask = { script: STATUS_SCRIPT, whenAlone: 'end' } as const;
+export function statusOf(ssh: Ssh, machine: Machine): Promise<AgentStatus> {
+  return statusBy(STATUS_SCRIPT, ssh, machine);
+}
+
+async function statusBy(script: string, ssh: Ssh, machine: Machine): Promise<AgentStatus> {
+  const ask = { script, whenAlone: 'end' } as const;
   return statusIn(await ssh.run(machine, ask, { asRoot: true, timeoutMs: ANSWER_LIMIT_MS }));
 }
 
@@ -22,8 +33,9 @@ export async function statusOf(ssh: Ssh, machine: Machine): Promise<AgentStatus>
 export async function untilReady(ssh: Ssh, machine: Machine, report: (text: string) => void): Promise<void> {
   const sinceMs = clock.monotonicMs();
   let wellMs = sinceMs;
+  report('waiting until it is ready');
   for (;;) {
-    const status = await statusOf(ssh, machine);
+    const status = await statusBy(STATUS_WHEN_READY, ssh, machine);
     if (status.state === 'ready') return;
     report(status.conditions?.[0]?.summary ?? status.state);
     const nowMs = clock.monotonicMs();

@@ -14,6 +14,10 @@ import { plainLab } from '../ssh/plain-lab.ts';
 const LIMIT_MS = 15 * 60_000;
 const SOON = { deadlineMs: 180_000, everyMs: 2_000 };
 const AGENT = '/usr/local/bin/node-agent';
+const USELESS_AGENT = `#!/bin/sh
+[ "$1" != start ] || exec systemd-notify --ready --exec ';' sleep infinity
+[ "$1" = version ]
+`;
 
 /** All that somebody may notice of a system, but for logs, caches and what packages leave for their return. */
 const LISTING = `
@@ -103,6 +107,14 @@ test('machines with a plain Debian become a cluster, and removal restores them',
     assert.equal((await rollout('agent', 'broken', '--only', 'two')).of.two?.error?.code, 'agent.failed');
     assert.equal(await digestOn(two), agent.sha256);
     assert.equal(await two.sh('systemctl is-active node-agent'), 'active\n');
+  });
+
+  await t.test('an agent that starts and does not work reaches one node only', async () => {
+    assert.equal((await rollout('adopt')).exitCode, 0);
+    write('useless', USELESS_AGENT);
+    const { of } = await rollout('agent', 'useless');
+    assert.deepEqual([of.one?.error?.code, of.two?.error?.code].sort(), ['agent.withheld', 'node.silent']);
+    assert.deepEqual(outcomes(await rollout('adopt')).sort(), ['unchanged', 'updated']);
   });
 
   await t.test('SSH that drops at random moments of an update leaves a whole agent', async (inner) => {

@@ -1,4 +1,5 @@
 /** A running node gets another agent: only the chunks that its own lacks are sent. */
+
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -11,11 +12,12 @@ import type { Detail } from '../../progress.ts';
 import { sayingsIn } from '../facts.ts';
 import { lastLines } from '../failure.ts';
 import type { Machine } from '../machine.ts';
-import type { SentFile, Ssh } from '../ssh.ts';
+import type { RemoteResult, SentFile, Ssh } from '../ssh.ts';
 import { notANode } from '../status.ts';
 import { untilReady } from '../until-ready.ts';
 import { differenceOf, type Piece } from './difference.ts';
 import { comparing, replacing } from './scripts.ts';
+import { createTrial, type Trial } from './trial.ts';
 
 interface Patch {
   readonly pieces: readonly Piece[];
@@ -26,6 +28,7 @@ export interface NewAgent {
   readonly sha256: string;
   /** Made once for all nodes that list the same chunks. */
   readonly patchFor: (listed: string) => Promise<Patch>;
+  readonly trial: Trial;
 }
 
 const COMPARE_LIMIT_MS = 120_000;
@@ -50,6 +53,7 @@ export function newAgent(
   const patches = new Map<string, Promise<Patch>>();
   return {
     sha256,
+    trial: createTrial(),
     patchFor(listed) {
       const patch = patches.get(listed) ?? make(listed);
       patches.set(listed, patch);
@@ -58,11 +62,11 @@ export function newAgent(
   };
 }
 
-/** A node that was ready is ready again when this returns. @throws OperatorError `agent.failed`, `node.*`, `ssh.*`, `disk.full` */
+/** A node that was ready is ready again when this returns. @throws OperatorError `agent.*`, `node.*`, `ssh.*`, `disk.full` */
 export async function updateAgent(
   ssh: Ssh,
   machine: Machine,
-  { sha256, patchFor }: NewAgent,
+  { sha256, patchFor, trial }: NewAgent,
   report: (detail: Detail) => void,
 ): Promise<{ readonly outcome: 'updated' | 'unchanged'; readonly sentBytes: number }> {
   const compared = await ssh.run(machine, comparing(sha256), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS });
@@ -70,19 +74,24 @@ export async function updateAgent(
   if (said('digest') === '') throw notANode();
   if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
   const { pieces, file } = await patchFor(said('chunks'));
-  await ssh.send(machine, file, report);
-  report('restarting the agent');
-  const { exitCode, stdout, stderr } = await ssh.run(machine, replacing(file.sha256, sha256, pieces), {
-    asRoot: true,
+  const isReady = freshIn(said('status'))?.state === 'ready';
+  report('waiting until the first node is ready with the new agent');
+  await trial({ name: machine.name, isReady }, async () => {
+    await ssh.send(machine, file, report);
+    report('restarting the agent');
+    const result = await ssh.run(machine, replacing(file.sha256, sha256, pieces), { asRoot: true });
+    if (result.exitCode !== 0) throw notStarted(result);
+    if (isReady) await untilReady(ssh, machine, report);
   });
-  if (exitCode !== 0)
-    throw new OperatorError({
-      code: 'agent.failed',
-      exit: 'command',
-      message: 'the new agent could not be started; the node keeps its old one',
-      evidence: lastLines(`${stdout}\n${stderr}`),
-      fix: 'correct the reason, and run the same command again',
-    });
-  if (freshIn(said('status'))?.state === 'ready') await untilReady(ssh, machine, report);
   return { outcome: 'updated', sentBytes: file.bytes };
+}
+
+function notStarted({ stdout, stderr }: RemoteResult): OperatorError {
+  return new OperatorError({
+    code: 'agent.failed',
+    exit: 'command',
+    message: 'the new agent could not be started; the node keeps its old one',
+    evidence: lastLines(`${stdout}\n${stderr}`),
+    fix: 'correct the reason, and run the same command again',
+  });
 }

@@ -1,0 +1,44 @@
+/** A new agent is tried on one node before the others get it: one that breaks nodes must not break all of them. */
+import { createTurns } from '../../../agent/engine/turns.ts';
+import { OperatorError } from '../../errors.ts';
+
+/**
+ * @param node one that is not ready proves nothing about the agent, and gets it unless the trial has failed
+ * @param update ends when a node that was ready is ready again
+ * @throws OperatorError `agent.withheld`; what `update` throws
+ */
+export type Trial = (
+  node: { readonly name: string; readonly isReady: boolean },
+  update: () => Promise<void>,
+) => Promise<void>;
+
+export function createTrial(): Trial {
+  const turns = createTurns();
+  let hasPassed = false;
+  let broken: string | undefined;
+  return async (node, update) => {
+    const wasTried = await turns.exclusive(async () => {
+      if (broken !== undefined) throw withheld(broken);
+      if (hasPassed || !node.isReady) return false;
+      try {
+        await update();
+      } catch (error) {
+        // After other failures, such as a full disk, the next node has the trial.
+        if (error instanceof OperatorError && error.code.startsWith('node.')) broken = node.name;
+        throw error;
+      }
+      hasPassed = true;
+      return true;
+    });
+    if (!wasTried) await update();
+  };
+}
+
+function withheld(broken: string): OperatorError {
+  return new OperatorError({
+    code: 'agent.withheld',
+    exit: 'command',
+    message: `it keeps its agent, since ${broken} did not become ready with the new one`,
+    fix: `give ${broken} the earlier agent: npx clusteros-build rollout agent FILE --only ${broken}`,
+  });
+}
