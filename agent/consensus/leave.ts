@@ -53,15 +53,17 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
         cause,
       });
     });
-    const own = members.find(({ name }) => name === self);
     // An absent learner has a copy, and does not block a leave.
-    const lastVoter = members.every(({ name, learner }) => name === self || learner);
-    const alone = own !== undefined && lastVoter && member.isAlone();
-    if (!alone) {
+    const isLast = (all: typeof members) =>
+      all.some(({ name }) => name === self) &&
+      all.every(({ name, learner }) => name === self || learner) &&
+      member.isAlone();
+    if (!isLast(members)) {
       await member.client.put(wishKey('leaving', self), '');
       const gone = await awaited(async () => {
         const now = await member.client.members();
-        return now.every(({ name }) => name !== self);
+        // When all leave at once, nobody is left to remove the last one.
+        return isLast(now) || now.every(({ name }) => name !== self);
       }, limitMs);
       if (!gone) {
         await member.client.delete(wishKey('leaving', self)).catch((error) => expected(error, 'etcd.'));

@@ -4,6 +4,7 @@
  * order; and all the time a watcher on each machine looks for two holders. Then an operator takes machines out of the
  * cluster in every way there is, and back in.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StatusDocument } from '../../../agent/api/view.ts';
@@ -16,6 +17,7 @@ import { holderOf, leaderOf, leadingHolder } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { eventually } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const SEED = { key: newKey(), nodeYaml: 'consensus: { grace: 10 }' };
 
@@ -138,3 +140,12 @@ async function engines(machine: Machine): Promise<string[]> {
   const names = (await machine.processes()).map(({ name }) => name);
   return names.filter((name) => ['etcd', 'serf', 'wireguard-go'].includes(name));
 }
+
+test('all nodes can leave at once', { skip: depth('a whole cluster leaves', 2) }, async (t) => {
+  await withCluster(t, { hosts: 4, seed: SEED }, async ({ machines }) => {
+    await formCluster(machines);
+    const leave = (machine: Machine) =>
+      machine.exec(['node-agent', 'leave', '--yes'], { timeoutMs: 400_000 });
+    for (const { code, stderr } of await Promise.all(machines.map(leave))) assert.equal(code, 0, stderr);
+  });
+});
