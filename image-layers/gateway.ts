@@ -1,3 +1,4 @@
+import { ANNOUNCE } from '../agent/workloads/gateway/lan-address.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
 
@@ -5,8 +6,21 @@ import { SANDBOX } from './sandbox.ts';
 export const gateway: Layer = {
   name: 'gateway',
   summary: 'HAProxy, for the services that the settings expose to the LAN',
-  packages: { all: ['haproxy', 'iputils-arping'] },
+  packages: { all: ['haproxy', 'iputils-arping', 'libndp-tools'] },
   files: [
+    {
+      path: ANNOUNCE,
+      mode: 0o755,
+      text: `#!/bin/sh
+# announce-address LINK ADDRESS: tells the LAN that the address is here, every two seconds, since a packet can get lost.
+set -eu
+case $2 in *:*) ;; *) exec arping -q -U -i 2 -I "$1" "$2" ;; esac
+while :; do
+  [ -z "$(ip address show dev "$1" to "$2")" ] || ndptool --msg-type=na --unsolicited --ifname="$1" --target="$2" send
+  sleep 2
+done
+`,
+    },
     {
       path: '/etc/systemd/system/clusteros-node-gateway.service',
       mode: 0o644,
@@ -41,26 +55,26 @@ RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET AF_INET6
       mode: 0o644,
       text: `[Unit]
 Description=Cluster-OS announcements of the cluster's address on the LAN
-Documentation=man:arping(8)
+Documentation=man:arping(8) man:ndptool(8)
 StartLimitIntervalSec=0
 
 [Service]
 DynamicUser=yes
 EnvironmentFile=/run/clusteros/units/role-lan-address.env
-ExecStart=/usr/bin/arping $ARGUMENTS
-# It starts only while this node has the address.
+ExecStart=${ANNOUNCE} $ARGUMENTS
+# arping starts only while this node has the address.
 Restart=on-failure
 RestartSec=500ms
 TimeoutStopSec=2
 
 ${SANDBOX}
-# It drops rights that it never had, and exits if it cannot.
+# arping drops rights that it never had, and exits if it cannot.
 SystemCallFilter=capset setuid
 AmbientCapabilities=CAP_NET_RAW
 CapabilityBoundingSet=CAP_NET_RAW
 PrivateDevices=yes
 ProcSubset=pid
-RestrictAddressFamilies=AF_PACKET AF_NETLINK AF_INET
+RestrictAddressFamilies=AF_PACKET AF_NETLINK AF_UNIX AF_INET AF_INET6
 `,
     },
     {

@@ -31,7 +31,7 @@ const UNVERIFIED: Readonly<
       libnss-resolve libpam-slurm-adopt linux-firmware linux-image-virtual munge nftables qemu-guest-agent serf slurm-client slurmctld sudo tzdata
       udev wireguard-go`),
     unknown: words(`
-      g++ gfortran libmpich-dev libnss-cache libopenmpi-dev libpmix2t64 make mariadb-client mariadb-server-core mpich nfs-kernel-server openmpi-bin
+      g++ gfortran libmpich-dev libndp-tools libnss-cache libopenmpi-dev libpmix2t64 make mariadb-client mariadb-server-core mpich nfs-kernel-server openmpi-bin
       quota rsync slurmdbd systemd-sysv wireguard-tools`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
@@ -44,7 +44,7 @@ const UNVERIFIED: Readonly<
       amd64-microcode cloud-init etcd-server haproxy initramfs-tools intel-microcode iproute2 libatomic1 linux-firmware linux-image-virtual netbase
       qemu-guest-agent slurm-client slurmctld slurmd systemd-sysv systemd-timesyncd tzdata`),
     unknown: words(`
-      g++ gfortran libmpich-dev libnss-cache libopenmpi-dev make mariadb-client mariadb-server-core mpich munge nfs-kernel-server openmpi-bin quota rsync slurmdbd
+      g++ gfortran libmpich-dev libndp-tools libnss-cache libopenmpi-dev make mariadb-client mariadb-server-core mpich munge nfs-kernel-server openmpi-bin quota rsync slurmdbd
       wireguard-go wireguard-tools`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
+import { asHost } from '../../settings/ip-address.ts';
 import { lanDomain } from '../config/expose.ts';
 import type { Settings } from '../config/settings.ts';
 import { AgentError } from '../errors.ts';
@@ -23,5 +24,5 @@ export function loginPageOf(settings: Pick<Settings, 'expose' | 'cluster'> | und
     });
   }
   const { address = lanDomain(settings), jupyter: port } = settings.expose;
-  return `https://${address}${port === 443 ? '' : `:${port}`}/hub/login`;
+  return `https://${asHost(address)}${port === 443 ? '' : `:${port}`}/hub/login`;
 }

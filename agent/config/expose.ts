@@ -6,12 +6,15 @@ import { PORT_SETTINGS, port } from './ports.ts';
 const EXPOSABLE = ['page', 'jupyter', 'k3s-api'] as const;
 export type Exposable = (typeof EXPOSABLE)[number];
 
+const isAddress = (text: string) => z.union([z.ipv4(), z.ipv6()]).safeParse(text).success;
+
 export const exposeSchema = z.strictObject({
   page: port.optional().describe('port on the LAN for the status page, by HTTPS; closed when absent'),
   jupyter: port.optional().describe('port on the LAN for notebooks, by HTTPS; closed when absent'),
   'k3s-api': port.optional().describe("port on the LAN for Kubernetes' API; closed when absent"),
   address: z
-    .ipv4('expected an IPv4 address, such as 192.168.1.50')
+    .string()
+    .refine(isAddress, 'expected an IP address, such as 192.168.1.50 or fd00::50')
     .optional()
     .describe('free address of the LAN, which is always on a living node'),
   certificate: z

@@ -1,3 +1,4 @@
+import { bitsOf, sameAddress } from '../../settings/ip-address.ts';
 import { broadcastOf } from '../../settings/ipv4.ts';
 import type { Controller, Outcome } from '../engine/controller.ts';
 import type { Link, LinkAddress } from '../engine/resources.ts';
@@ -42,7 +43,7 @@ export function linksController(deps: { readonly interfaces?: () => readonly Int
  *
  * @param shared the address of the role `lan-address`: it moves, so nobody may know this node by it
  */
-export function lanLinks(interfaces: readonly Interface[], meshInterface: string, shared?: string): Link[] {
+export function lanLinks(interfaces: readonly Interface[], meshInterface: string, shared = ''): Link[] {
   return interfaces
     .filter(({ name, internal }) => !internal && name !== meshInterface && !NOT_A_LAN.test(name))
     .map(({ name, index, mac, multicast, addresses }) => ({
@@ -51,7 +52,10 @@ export function lanLinks(interfaces: readonly Interface[], meshInterface: string
       mac,
       multicast,
       addresses: addresses
-        .filter(({ address, prefix }) => isUsable(address) && !(address === shared && prefix === 32))
+        .filter(
+          ({ address, prefix }) =>
+            isUsable(address) && !(sameAddress(address, shared) && prefix === bitsOf(shared)),
+        )
         .map(
           ({ family, address, prefix }): LinkAddress => ({
             family,

@@ -1,3 +1,4 @@
+import { sameNetwork } from '../../settings/ip-address.ts';
 import { inNetwork } from '../../settings/ipv4.ts';
 import type { LanHost } from '../config/expose.ts';
 import type { Link } from '../engine/resources.ts';
@@ -92,7 +93,7 @@ export function createSpeakers(deps: SpeakerDeps): Speakers {
           if (bytes !== undefined && hear(bytes, from, link)) voice.heard += 1;
         },
         onQuery: () => void answer(voice),
-        ...(voice.address.includes(':') ? {} : { host: () => hostAt(voice, deps.host()) }),
+        host: () => hostAt(voice, deps.host()),
         onError: (errno) => {
           voice.speaker = undefined;
           voice.multicastError = errno;
@@ -153,7 +154,7 @@ export function createSpeakers(deps: SpeakerDeps): Speakers {
 function hostAt({ address: own, prefix }: Place, host: LanHost | undefined) {
   if (host === undefined) return undefined;
   const { name, address = own } = host;
-  return { name, address: inNetwork(address, own, prefix) ? address : own };
+  return { name, address: sameNetwork(address, own, prefix) ? address : own };
 }
 
 function voiceAt(place: Place): Voice {

@@ -1,5 +1,5 @@
+import { parseIp, sameAddress, sameNetwork } from '../../settings/ip-address.ts';
 import type { Contact, KnownCard, Link, Member } from '../engine/resources.ts';
-import { parseIp, sameAddress, sameNetwork } from './addresses.ts';
 
 export interface AdvertiseInput {
   readonly ownId: string;

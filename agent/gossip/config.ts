@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
+import { withPort } from '../../settings/ip-address.ts';
 import type { UnitSpec } from '../engine/units.ts';
-import { withPort } from './addresses.ts';
 
 export interface SerfSettings {
   /** Node id. */

@@ -1,5 +1,5 @@
+import { parseIp, sameAddress, withPort } from '../../settings/ip-address.ts';
 import type { Contact, KnownCard, Member } from '../engine/resources.ts';
-import { parseIp, sameAddress, withPort } from './addresses.ts';
 
 /** What was tried so far, by node id. */
 export type JoinTries = Readonly<Record<string, Tries>>;

@@ -1,4 +1,4 @@
-import { withPort } from './addresses.ts';
+import { withPort } from '../../settings/ip-address.ts';
 import { serfFiles } from './config.ts';
 
 /**

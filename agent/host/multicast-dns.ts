@@ -29,7 +29,7 @@ interface MulticastOptions {
   /** Name of the interface that has the address. */
   readonly link: string;
   readonly onQuery: () => void;
-  /** A name for which this machine answers with an IPv4 address, besides others; undefined for none. */
+  /** A name for which this machine answers with an address of the same family, besides others; undefined for none. */
   readonly host?: () => { readonly name: string; readonly address: string } | undefined;
   readonly onText: (text: readonly string[], from: string) => void;
   /** The socket is broken and closed. */
@@ -84,6 +84,7 @@ async function openOnIPv6(options: MulticastOptions): Promise<MulticastSpeaker> 
 
 function open(options: MulticastOptions, place: mdns.Options): Promise<MulticastSpeaker> {
   const { service } = options;
+  const hostType = place.type === 'udp6' ? 'AAAA' : 'A';
   return new Promise((resolve, reject) => {
     const speaker = mdns({ ...place, loopback: true, reuseAddr: true });
     let state: 'opening' | 'open' | 'closed' = 'opening';
@@ -115,7 +116,7 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
       const asked = (questions ?? []).slice(0, RECORDS);
       if (asked.some(({ name }) => isService(name, service))) options.onQuery();
       const host = options.host?.();
-      if (host !== undefined && asked.some((question) => asksFor(question, host.name)))
+      if (host !== undefined && asked.some((question) => asksFor(question, host.name, hostType)))
         answerHost(host.name, host.address);
     });
     speaker.on('response', ({ answers, additionals }, from) => {
@@ -130,7 +131,9 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
     const answerHost = (name: string, address: string) => {
       if (monotonicMs() - answeredMs < HOST_PAUSE_MS) return;
       answeredMs = monotonicMs();
-      void send((done) => speaker.respond([{ name, type: 'A', ttl: HOST_TTL_SECONDS, data: address }], done));
+      void send((done) =>
+        speaker.respond([{ name, type: hostType, ttl: HOST_TTL_SECONDS, data: address }], done),
+      );
     };
     const send = (act: (done: (error: Error | null) => void) => void): Promise<string | undefined> =>
       new Promise((done) => {
@@ -163,8 +166,12 @@ function open(options: MulticastOptions, place: mdns.Options): Promise<Multicast
   });
 }
 
-function asksFor({ name, type }: { readonly name: string; readonly type: string }, host: string): boolean {
-  return name.toLowerCase() === host && ['A', 'ANY'].includes(type);
+function asksFor(
+  { name, type }: { readonly name: string; readonly type: string },
+  host: string,
+  hostType: string,
+): boolean {
+  return name.toLowerCase() === host && [hostType, 'ANY'].includes(type);
 }
 
 /** DNS names compare without case. */

@@ -6,7 +6,7 @@ interface Destination {
 }
 
 /**
- * Send one IPv4 datagram to each, and wait for no answer. What cannot be sent is lost, as on any network.
+ * Send one datagram to each, all of one family, and wait for no answer. What cannot be sent is lost, as on any network.
  *
  * @returns the destinations that the kernel refused, with its reasons
  */
@@ -15,7 +15,7 @@ export async function sendToEach(
   data: string,
 ): Promise<{ to: Destination; reason: string }[]> {
   if (destinations.length === 0) return [];
-  const socket = createSocket('udp4');
+  const socket = createSocket(destinations[0]?.address.includes(':') ? 'udp6' : 'udp4');
   // An ICMP answer to one of them is no failure.
   socket.on('error', () => {});
   const refused: { to: Destination; reason: string }[] = [];

@@ -18,7 +18,9 @@ while read -r address interface end; do
     set -- \${stat##*) }
     seconds=$(((end - \${20}) / 100))
     [ "$seconds" -gt 0 ] || exit 0
-    exec ip address replace "$address" dev "$interface" valid_lft "$seconds" preferred_lft "$seconds"
+    # IPv6 would wait a second for other owners, and take a preferred address as the source of our own connections.
+    case $address in *:*) set -- 0 nodad noprefixroute ;; *) set -- "$seconds" ;; esac
+    exec ip address replace "$address" dev "$interface" valid_lft "$seconds" preferred_lft "$@"
   )
   printf '%s\\n%s\\n.\\n' "$?" "$said"
 done
@@ -26,7 +28,7 @@ done
 
 interface AddressHolder {
   /**
-   * Have the kernel keep an address (`IP/32`) until then (ms since boot), also one that is there. It keeps whole seconds:
+   * Have the kernel keep an address (with its prefix) until then (ms since boot), also one that is there. It keeps whole seconds:
    * the address is gone at that time, or up to two seconds earlier. Nothing happens when that time is over or too near.
    * One call at a time.
    *

@@ -1,5 +1,5 @@
 import { createHash, type KeyObject, sign } from 'node:crypto';
-import { parseIPv4 } from '../../../settings/ipv4.ts';
+import { bitsOf, parseIp } from '../../../settings/ip-address.ts';
 import * as der from './der.ts';
 
 /**
@@ -115,9 +115,7 @@ function extension(id: string, critical: boolean, value: Buffer): Buffer {
 }
 
 function addressBytes(address: string): Buffer {
-  const number = parseIPv4(address);
-  if (number === undefined) throw new RangeError(`${address} is not an IPv4 address`);
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(number);
-  return bytes;
+  const ip = parseIp(address);
+  if (ip === undefined) throw new RangeError(`${address} is not an IP address`);
+  return Buffer.from(ip.value.toString(16).padStart(bitsOf(address) / 4, '0'), 'hex');
 }

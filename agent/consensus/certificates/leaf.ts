@@ -25,7 +25,6 @@ interface Leaf {
 export interface Subject {
   readonly commonName: string;
   readonly dnsNames: readonly string[];
-  /** IPv4. */
   readonly addresses: readonly string[];
 }
 
@@ -68,7 +67,7 @@ export function isFor(found: Leaf, authority: Authority, subject: Subject): bool
     const leaf = new X509Certificate(found.certificate);
     return (
       leaf.subject === `CN=${subject.commonName}` &&
-      leaf.subjectAltName === namesOf(subject) &&
+      hasNames(leaf, subject) &&
       isBy(leaf, authority) &&
       leaf.checkPrivateKey(createPrivateKey(found.key))
     );
@@ -82,12 +81,14 @@ export function isBy(found: X509Certificate, authority: Authority): boolean {
   return found.issuer === `CN=${authority.subject}` && found.verify(createPublicKey(authority.privateKey));
 }
 
-/** As Node prints them. */
-function namesOf({ dnsNames, addresses }: Subject): string {
-  return [
-    ...dnsNames.map((dns) => `DNS:${dns}`),
-    ...addresses.map((address) => `IP Address:${address}`),
-  ].join(', ');
+/** These and no others. */
+function hasNames(leaf: X509Certificate, { dnsNames, addresses }: Subject): boolean {
+  const names = leaf.subjectAltName?.split(', ') ?? [];
+  return (
+    names.length === dnsNames.length + addresses.length &&
+    dnsNames.every((dns) => names.includes(`DNS:${dns}`)) &&
+    addresses.every((address) => leaf.checkIP(address) !== undefined)
+  );
 }
 
 function subjectOf({ nodeId, meshAddress }: LeafWish): Subject {

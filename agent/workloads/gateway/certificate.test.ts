@@ -12,7 +12,7 @@ const authority = lanAuthority(Buffer.alloc(32, 7));
 const subject = {
   commonName: 'lab.local',
   dnsNames: ['lab.local', 'alpha.lab.local'],
-  addresses: ['192.168.1.5'],
+  addresses: ['192.168.1.5', 'fd00::5'],
 };
 const NOW = new Date('2026-12-20T12:00:00Z');
 const later = (days: number) => new Date(NOW.getTime() + days * 86_400_000);
@@ -35,7 +35,7 @@ test('a certificate stays until its names, its key or the date require another',
   // The clock was years ahead when it was made.
   assert.notEqual(currentCertificate(first, authority, subject, later(-3_000)), first);
   assert.notEqual(
-    currentCertificate(first, authority, { ...subject, addresses: ['192.168.1.6'] }, NOW),
+    currentCertificate(first, authority, { ...subject, addresses: ['192.168.1.6', 'fd00::5'] }, NOW),
     first,
   );
   assert.notEqual(currentCertificate(first, lanAuthority(Buffer.alloc(32, 8)), subject, NOW), first);

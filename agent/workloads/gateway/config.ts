@@ -1,3 +1,4 @@
+import { withPort } from '../../../settings/ip-address.ts';
 import { type Exposable, exposedPorts } from '../../config/expose.ts';
 import type { Settings } from '../../config/settings.ts';
 import { serviceAddress } from '../../mesh/address.ts';
@@ -40,7 +41,7 @@ export function needsCertificate(doors: readonly Door[]): boolean {
  * client that comes in between waits for the next holder: `retries` is a matter of seconds. Connections that are open
  * when a holder dies end as soon as TCP knows it. Pure.
  *
- * @param addresses of this node on its LANs, IPv4; `transparent` binds the shared one while another node has it
+ * @param addresses of this node on its LANs; `transparent` binds the shared one while another node has it
  * @param certificate its file
  */
 export function renderConfig(
@@ -71,7 +72,7 @@ ${doors.map((door) => section(door, addresses, certificate)).join('')}`;
 }
 
 function section({ name, port, to }: Door, addresses: readonly string[], certificate: string): string {
-  const where = addresses.map((address) => `${address}:${port}`).join(',');
+  const where = addresses.map((address) => withPort(address, port)).join(',');
   const { isWeb } = SERVICES[name];
   const lines = isWeb
     ? [

@@ -15,10 +15,19 @@ test('the address of the cluster must be one that a machine of the LAN can have'
   assert.throws(() => linkFor('192.168.2.50', links), /in no network/);
   for (const edge of ['192.168.1.0', '192.168.1.255'])
     assert.throws(() => linkFor(edge, links), /first or last/);
-  for (const address of ['192.168.1.50/24', 'fd00::1', 'lab', '1.2.3.4 dev lo'])
+  for (const address of ['192.168.1.50/24', 'fe80::1%eth0', 'lab', '1.2.3.4 dev lo'])
     assert.ok(!settingsSchema.safeParse({ expose: { address } }).success, address);
 });
 
 test('a node whose own address is set as that of the cluster keeps its link', () => {
   assert.equal(lanLinks([{ ...ETH0, addresses: [OWN] }], 'wg0', OWN.address).length, 1);
+});
+
+test('an IPv6 address is known in any spelling', () => {
+  const own = { family: 'IPv6', address: 'fd00::7', prefix: 64 } as const;
+  const addresses = [own, { ...own, address: 'fd00::50', prefix: 128 }];
+  const links = lanLinks([{ ...ETH0, addresses }], 'wg0', 'FD00:0::0050');
+  assert.equal(linkFor('FD00:0::0050', links), 'eth0');
+  assert.throws(() => linkFor('fd00:0::7', links), /belongs to this node/);
+  assert.throws(() => linkFor('fd01::50', links), /in no network/);
 });

@@ -1,4 +1,5 @@
-import { inNetwork, parseNetwork } from '../../../settings/ipv4.ts';
+import { bitsOf, sameAddress, sameNetwork, withPort } from '../../../settings/ip-address.ts';
+import { parseNetwork } from '../../../settings/ipv4.ts';
 import { exposedPorts } from '../../config/expose.ts';
 import type { Link } from '../../engine/resources.ts';
 import { AgentError } from '../../errors.ts';
@@ -7,7 +8,8 @@ import { createAddressHolder } from '../../mesh/service-address.ts';
 import { leaseEndMs } from '../lease-file.ts';
 import type { Role, RoleContext } from '../workload.ts';
 
-const ARPING = '/usr/bin/arping';
+/** In an image with the layer `gateway`. */
+export const ANNOUNCE = '/usr/lib/clusteros/announce-address';
 const [LOOK_MS, PROBE_MS, CONNECT_MS, IP_MS] = [200, 200, 3_000, 10_000];
 /** The last holder may still be removing it. */
 const PROBES = 5;
@@ -21,27 +23,27 @@ interface Place {
 
 /**
  * One address of the LAN for the whole cluster. The kernel of the holder keeps it as long as the lease lasts, and
- * gratuitous ARP (RFC 5227 section 2.3) tells clients and switches where it is. Every gateway listens on it in advance.
+ * gratuitous ARP (RFC 5227 section 2.3) or a neighbor advertisement (RFC 4861 section 7.2.6) tells clients and switches
+ * where it is. Every gateway listens on it in advance.
  */
 export function createLanAddress(): Role {
   let place: Place = { address: '', link: '' };
   return {
     name: 'lan-address',
     placement: 'holder',
-    program: ARPING,
+    program: ANNOUNCE,
     isWanted: ({ expose }) => expose.address !== undefined,
     async prepare(context, signal) {
       place = placeIn(context);
       await requireUnused(place, signal);
-      // arping announces only an address that the machine has.
+      // Only an address that the machine has is announced.
       const holder = createAddressHolder(place.link);
-      await holder.hold(`${place.address}/32`, await leaseEndMs(context.leaseFile)).finally(holder.end);
+      await holder.hold(withPrefix(place.address), await leaseEndMs(context.leaseFile)).finally(holder.end);
     },
     units: ({ fence }) => [
       {
         name: 'role-lan-address',
-        // For as long as the role lasts: a single announcement can get lost.
-        argv: [ARPING, '-q', '-U', '-i', '2', '-I', place.link, place.address],
+        argv: [ANNOUNCE, place.link, place.address],
         configDigest: fence,
       },
     ],
@@ -52,8 +54,9 @@ export function createLanAddress(): Role {
       const expose = exposeIn(context);
       if (expose?.address !== place.address) return 'the setting expose.address has changed';
       const [door] = exposedPorts(expose);
-      const refusal = door && (await tcp.refusal(place.address, door.port, CONNECT_MS));
-      return refusal === undefined || `the gateway does not answer on ${place.address}:${door?.port}`;
+      if (door === undefined) return true;
+      const refusal = await tcp.refusal(place.address, door.port, CONNECT_MS);
+      return refusal === undefined || `the gateway does not answer on ${withPort(place.address, door.port)}`;
     },
   };
 }
@@ -61,8 +64,9 @@ export function createLanAddress(): Role {
 /** The interface whose network has the address. Pure. @throws AgentError `gateway.address` */
 export function linkFor(address: string, links: readonly Pick<Link, 'name' | 'addresses'>[]): string {
   for (const { name, addresses } of links) {
-    if (addresses.some((own) => own.address === address)) throw unusable(address, 'it belongs to this node');
-    const network = addresses.find((own) => inNetwork(address, own.address, own.prefix));
+    if (addresses.some((own) => sameAddress(own.address, address)))
+      throw unusable(address, 'it belongs to this node');
+    const network = addresses.find((own) => sameNetwork(address, own.address, own.prefix));
     if (network === undefined) continue;
     if (address === network.broadcast || parseNetwork(`${address}/${network.prefix}`) !== undefined)
       throw unusable(address, 'it is the first or last address of its network');
@@ -80,7 +84,7 @@ function placeIn(context: RoleContext): Place {
   return { address, link: linkFor(address, context.view.get('links') ?? []) };
 }
 
-/** A mistake in the setting must not take the address of a router. A datagram has the kernel ask for it by ARP. */
+/** A mistake in the setting must not take the address of a router. A datagram has the kernel ask for it. */
 async function requireUnused({ address, link }: Place, signal: AbortSignal): Promise<void> {
   let owner: string | undefined;
   for (let probe = 0; probe < PROBES; probe += 1) {
@@ -98,14 +102,18 @@ async function followLease({ address, link }: Place, leaseFile: string, signal: 
   try {
     for (let heldMs = 0; !signal.aborted; await clock.pause(LOOK_MS, signal)) {
       const endsMs = await leaseEndMs(leaseFile);
-      if (endsMs !== heldMs) await holder.hold(`${address}/32`, endsMs);
+      if (endsMs !== heldMs) await holder.hold(withPrefix(address), endsMs);
       heldMs = endsMs;
     }
   } finally {
     holder.end();
     // Fails if it has expired already.
-    await ip('address', 'delete', `${address}/32`, 'dev', link);
+    await ip('address', 'delete', withPrefix(address), 'dev', link);
   }
+}
+
+function withPrefix(address: string): string {
+  return `${address}/${bitsOf(address)}`;
 }
 
 function ip(...words: readonly string[]) {

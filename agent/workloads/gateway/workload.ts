@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import { withPort } from '../../../settings/ip-address.ts';
 import { exposedPorts, lanDomain } from '../../config/expose.ts';
 import { ipVersion } from '../../discovery/ip.ts';
 import { ownCardOf } from '../../discovery/own-card.ts';
@@ -43,7 +44,7 @@ export function createGateway(): NodeWorkload {
       if (doors.length === 0) return nothingToDo(context);
       const own = lanAddressesOf(context);
       if (own.length === 0) {
-        return { reason: 'this node has no IPv4 address on a LAN', endedBy: 'an address: ip address' };
+        return { reason: 'this node has no address on a LAN', endedBy: 'an address: ip address' };
       }
       const { address: shared } = context.settings.expose;
       const addresses = shared === undefined || own.includes(shared) ? own : [...own, shared];
@@ -68,7 +69,7 @@ export function createGateway(): NodeWorkload {
       if (address === undefined || door === undefined) return true;
       if ((await tcp.refusal(address, door.port, CONNECT_MS)) === undefined) return true;
       return {
-        reason: `HAProxy does not accept connections on ${address}:${door.port}`,
+        reason: `HAProxy does not accept connections on ${withPort(address, door.port)}`,
         endedBy: 'retried automatically; journalctl -u clusteros-node-gateway',
       };
     },
@@ -89,9 +90,11 @@ function placesIn({ paths }: Pick<NodeContext, 'paths'>) {
   };
 }
 
+/** IPv6 only where there is no IPv4: its addresses come and go, and each change restarts HAProxy. */
 function lanAddressesOf({ view }: Pick<NodeContext, 'view'>): readonly string[] {
   const addresses = ownCardOf(view)?.addresses ?? [];
-  return addresses.filter((address) => ipVersion(address) === 4).sort();
+  const four = addresses.filter((address) => ipVersion(address) === 4);
+  return (four.length > 0 ? four : addresses).toSorted();
 }
 
 function doorsHere({ settings, view, me }: NodeContext): Door[] {

@@ -1,7 +1,11 @@
 // needs: cpu 0.4, memory 1.5 GiB
 /** The door on the LAN: every node is one, so the death of a node closes none of the others. */
+
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { ANNOUNCE } from '../../../agent/workloads/gateway/lan-address.ts';
+import { gateway } from '../../../image-layers/gateway.ts';
+import { asHost, bitsOf } from '../../../settings/ip-address.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { holderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
@@ -41,26 +45,40 @@ test('the page is reached through every node, also after its holder lost power',
   });
 });
 
-const SHARED = '10.99.200.1';
-const ASK_NAME = `const mdns = require(process.argv[1])({ interface: process.argv[2], bind: '0.0.0.0' });
-mdns.on('response', ({ answers: [it] }) => it?.type === 'A' && process.stdout.write(it.data, () => process.exit()));
-mdns.query('clusteros.local', 'A');`;
+const ASK_NAME = `const [, library, type, own] = process.argv;
+const six = { type: 'udp6', ip: 'ff02::fb', interface: '::%eth0', bind: '::' };
+const mdns = require(library)(type === 'A' ? { interface: own, bind: '0.0.0.0' } : six);
+mdns.on('response', ({ answers: [it] }) => it?.type === type && process.stdout.write(it.data, () => process.exit()));
+mdns.query('clusteros.local', type);`;
 
-test('a client of the shared address continues within 10 s after the death of any node', {
-  skip: depth('the address of the cluster, while each node dies', 3),
-}, async (t) => {
+for (const shared of ['10.99.200.1', 'fd00:5::200']) {
+  const skip = depth(`the address ${shared} of the cluster, while each node dies`, 3);
+  test(`a client of ${shared} continues within 10 s after the death of any node`, { skip }, (t) =>
+    loseEachNode(t, shared),
+  );
+}
+
+async function loseEachNode(t: TestContext, shared: string): Promise<void> {
+  const isSix = bitsOf(shared) === 128;
   // The aim is that of quiet machines: busy ones would agree on a longer lease.
-  const settings = { consensus: { expect: 3, timers: 'fast' }, expose: { page: 443, address: SHARED } };
+  const settings = { consensus: { expect: 3, timers: 'fast' }, expose: { page: 443, address: shared } };
   const seed = { key: newKey(), nodeYaml: JSON.stringify(settings) };
-  await withCluster(t, { hosts: 4, seed }, async ({ machines: [client, ...nodes] }) => {
+  const files = gateway.files.filter(({ path }) => path === ANNOUNCE);
+  await withCluster(t, { hosts: isSix ? 0 : 4, seed, files }, async (cluster) => {
+    const giveAddress = async (it: Machine) => {
+      if (isSix)
+        await it.must(['ip', 'address', 'replace', `fd00:5::${it.name.slice(1)}/64`, 'dev', 'eth0', 'nodad']);
+    };
+    while (cluster.machines.length < 4) await giveAddress(await cluster.add({ links: [{ network: 'lan' }] }));
+    const [client, ...nodes] = cluster.machines;
     assert.ok(client);
-    await client.must(['ip', 'address', 'add', `${SHARED}/32`, 'dev', 'eth0']);
+    await client.must(['ip', 'address', 'add', `${shared}/${bitsOf(shared)}`, 'dev', 'eth0']);
     await Promise.all(nodes.map((it) => it.startAgent()));
     const statuses = async () => JSON.stringify(await Promise.all(nodes.map((it) => it.agentStatus())));
     const having = async () => {
       const shown = nodes
         .filter(({ on }) => on)
-        .map((it) => it.must(['ip', 'address', 'show', 'to', SHARED]));
+        .map((it) => it.must(['ip', 'address', 'show', 'to', shared]));
       return (await Promise.all(shown)).filter(Boolean).length;
     };
     await eventually(
@@ -69,7 +87,7 @@ test('a client of the shared address continues within 10 s after the death of an
       SOON,
     );
     assert.equal(await having(), 0);
-    await client.must(['ip', 'address', 'delete', `${SHARED}/32`, 'dev', 'eth0']);
+    await client.must(['ip', 'address', 'delete', `${shared}/${bitsOf(shared)}`, 'dev', 'eth0']);
     await settled(nodes);
 
     await client.writeFile(CA, await (await holderOf(nodes)).must(['node-agent', 'ca', 'show']));
@@ -82,12 +100,21 @@ test('a client of the shared address continues within 10 s after the death of an
       '2',
       '--cacert',
       CA,
-      `https://${SHARED}/`,
+      `https://${asHost(shared)}/`,
     ];
     const answers = () => eventually('the address answers', () => client.must(curl), SOON);
     await answers();
     const library = `${ROOT}/node_modules/multicast-dns`;
-    assert.equal(await client.must([process.execPath, '-e', ASK_NAME, library, client.address]), SHARED);
+    assert.equal(
+      await client.must([
+        process.execPath,
+        '-e',
+        ASK_NAME,
+        library,
+        ...(isSix ? ['AAAA'] : ['A', client.address]),
+      ]),
+      shared,
+    );
 
     for (const node of nodes) {
       for (const role of ['lan-address', 'page']) {
@@ -105,10 +132,11 @@ test('a client of the shared address continues within 10 s after the death of an
       t.diagnostic(`without ${node.name}, which had address and page: ${tookMs} ms`);
       assert.ok(tookMs <= 10_000, `${tookMs} ms`);
       await node.powerOn();
+      await giveAddress(node);
       await settled(nodes);
     }
   });
-});
+}
 
 /** By the name that all nodes share. */
 async function pageThrough(client: Machine, door: Machine): Promise<boolean> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseIp, sameAddress, sameNetwork } from './addresses.ts';
+import { parseIp, sameAddress, sameNetwork } from './ip-address.ts';
 
 test('addresses are read in every spelling, and nothing else is', () => {
   assert.deepEqual(parseIp('10.0.0.255'), { family: 'IPv4', value: 0x0a0000ffn });

@@ -41,8 +41,7 @@ function parse(text: string): Ip | undefined {
 export function sameNetwork(one: string, other: string, prefix: number): boolean {
   const [a, b] = [parseIp(one), parseIp(other)];
   if (a === undefined || b === undefined || a.family !== b.family) return false;
-  const bits = a.family === 'IPv4' ? 32 : 128;
-  const shift = BigInt(Math.max(0, bits - prefix));
+  const shift = BigInt(Math.max(0, bitsOf(one) - prefix));
   return a.value >> shift === b.value >> shift;
 }
 
@@ -54,5 +53,15 @@ export function sameAddress(one: string, other: string): boolean {
 
 /** `10.0.0.1:80` or `[fd00::1]:80` */
 export function withPort(address: string, port: number): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return `${asHost(address)}:${port}`;
+}
+
+/** As a URL has it: IPv6 in brackets. */
+export function asHost(address: string): string {
+  return address.includes(':') ? `[${address}]` : address;
+}
+
+/** The prefix of a network that is this one address. */
+export function bitsOf(address: string): 32 | 128 {
+  return address.includes(':') ? 128 : 32;
 }
