@@ -1,5 +1,5 @@
 import { ANNOUNCE } from '../agent/workloads/gateway/lan-address.ts';
-import type { Layer } from './layer.ts';
+import type { Layer, LayerFile } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
 
 /** What the LAN reaches of the cluster, on every node. */
@@ -12,9 +12,8 @@ export const gateway: Layer = {
       path: ANNOUNCE,
       mode: 0o755,
       text: `#!/bin/sh
-# announce-address LINK ADDRESS: tells the LAN that the address is here, every two seconds, since a packet can get lost.
+# announce-address LINK ADDRESS: tells the LAN every two seconds that the IPv6 address is here, as long as it is.
 set -eu
-case $2 in *:*) ;; *) exec arping -q -U -i 2 -I "$1" "$2" ;; esac
 while :; do
   [ -z "$(ip address show dev "$1" to "$2")" ] || ndptool --msg-type=na --unsolicited --ifname="$1" --target="$2" send
   sleep 2
@@ -50,33 +49,8 @@ ProcSubset=pid
 RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET AF_INET6
 `,
     },
-    {
-      path: '/etc/systemd/system/clusteros-role-lan-address.service',
-      mode: 0o644,
-      text: `[Unit]
-Description=Cluster-OS announcements of the cluster's address on the LAN
-Documentation=man:arping(8) man:ndptool(8)
-StartLimitIntervalSec=0
-
-[Service]
-DynamicUser=yes
-EnvironmentFile=/run/clusteros/units/role-lan-address.env
-ExecStart=${ANNOUNCE} $ARGUMENTS
-# arping starts only while this node has the address.
-Restart=on-failure
-RestartSec=500ms
-TimeoutStopSec=2
-
-${SANDBOX}
-# arping drops rights that it never had, and exits if it cannot.
-SystemCallFilter=capset setuid
-AmbientCapabilities=CAP_NET_RAW
-CapabilityBoundingSet=CAP_NET_RAW
-PrivateDevices=yes
-ProcSubset=pid
-RestrictAddressFamilies=AF_PACKET AF_NETLINK AF_UNIX AF_INET AF_INET6
-`,
-    },
+    announcer('role-lan-address', '/usr/bin/arping'),
+    announcer('role-lan-address-ndp', ANNOUNCE),
     {
       path: '/usr/lib/tmpfiles.d/clusteros-gateway.conf',
       mode: 0o644,
@@ -91,3 +65,33 @@ d /run/clusteros/gateway 2750 root clusteros-gateway -
   users: [{ name: 'clusteros-gateway', id: 878, summary: 'Cluster-OS gateway from the LAN' }],
   removes: [],
 };
+
+function announcer(name: string, program: string): LayerFile {
+  return {
+    path: `/etc/systemd/system/clusteros-${name}.service`,
+    mode: 0o644,
+    text: `[Unit]
+Description=Cluster-OS announcements of the cluster's address on the LAN
+Documentation=man:arping(8) man:ndptool(8)
+StartLimitIntervalSec=0
+
+[Service]
+DynamicUser=yes
+EnvironmentFile=/run/clusteros/units/${name}.env
+ExecStart=${program} $ARGUMENTS
+# arping starts only while this node has the address.
+Restart=on-failure
+RestartSec=500ms
+TimeoutStopSec=2
+
+${SANDBOX}
+# arping drops rights that it never had, and exits if it cannot.
+SystemCallFilter=capset setuid
+AmbientCapabilities=CAP_NET_RAW
+CapabilityBoundingSet=CAP_NET_RAW
+PrivateDevices=yes
+ProcSubset=pid
+RestrictAddressFamilies=AF_PACKET AF_NETLINK AF_UNIX AF_INET AF_INET6
+`,
+  };
+}

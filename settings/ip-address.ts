@@ -45,6 +45,14 @@ export function sameNetwork(one: string, other: string, prefix: number): boolean
   return a.value >> shift === b.value >> shift;
 }
 
+/** Is it on the LAN of an own address? A lease of DHCPv6 has all 128 bits; its LAN has 64 (RFC 4291 section 2.5.1). */
+export function isOnLink(
+  address: string,
+  own: { readonly address: string; readonly prefix: number },
+): boolean {
+  return sameNetwork(address, own.address, own.prefix === 128 ? 64 : own.prefix);
+}
+
 export function sameAddress(one: string, other: string): boolean {
   if (one === other) return true;
   const [a, b] = [parseIp(one), parseIp(other)];

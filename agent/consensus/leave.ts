@@ -62,8 +62,8 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
       await member.client.put(wishKey('leaving', self), '');
       const gone = await awaited(async () => {
         const now = await member.client.members();
-        // When all leave at once, nobody is left to remove the last one.
-        return isLast(now) || now.every(({ name }) => name !== self);
+        // When all leave at once, nobody is left to remove the last one. A learner may still become its successor.
+        return (now.length === 1 && isLast(now)) || now.every(({ name }) => name !== self);
       }, limitMs);
       if (!gone) {
         await member.client.delete(wishKey('leaving', self)).catch((error) => expected(error, 'etcd.'));

@@ -1,4 +1,4 @@
-import { sameNetwork } from '../../settings/ip-address.ts';
+import { isOnLink } from '../../settings/ip-address.ts';
 import { inNetwork } from '../../settings/ipv4.ts';
 import type { LanHost } from '../config/expose.ts';
 import type { Link } from '../engine/resources.ts';
@@ -154,7 +154,7 @@ export function createSpeakers(deps: SpeakerDeps): Speakers {
 function hostAt({ address: own, prefix }: Place, host: LanHost | undefined) {
   if (host === undefined) return undefined;
   const { name, address = own } = host;
-  return { name, address: sameNetwork(address, own, prefix) ? address : own };
+  return { name, address: isOnLink(address, { address: own, prefix }) ? address : own };
 }
 
 function voiceAt(place: Place): Voice {

@@ -37,7 +37,7 @@ test('machines with a plain Debian become a cluster, and removal restores them',
   skip: depth('two plain Debian machines adopted, interrupted, updated and removed', 10),
 }, async (t) => {
   if (process.getuid?.() !== 0) return t.skip('containers with systemd need root');
-  const { hosts, docker, write, rollout } = await plainLab(t, {
+  const { hosts, docker, at, write, rollout } = await plainLab(t, {
     name: 'adopt',
     net: '10.92.0',
     hosts: ['one', 'two'],
@@ -115,6 +115,12 @@ test('machines with a plain Debian become a cluster, and removal restores them',
     const { of } = await rollout('agent', 'useless');
     assert.deepEqual([of.one?.error?.code, of.two?.error?.code].sort(), ['agent.withheld', 'node.silent']);
     assert.deepEqual(outcomes(await rollout('adopt')).sort(), ['unchanged', 'updated']);
+  });
+
+  await t.test('a changed definition updates all nodes', async () => {
+    write('cluster.yaml', `${readFileSync(at('cluster.yaml'))}\nnode: { shutdown: { wait: 100 } }\n`);
+    assert.deepEqual(outcomes(await rollout('adopt')), ['updated', 'updated']);
+    assert.deepEqual(outcomes(await rollout('adopt')), ['unchanged', 'unchanged']);
   });
 
   await t.test('SSH that drops at random moments of an update leaves a whole agent', async (inner) => {

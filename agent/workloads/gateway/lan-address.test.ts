@@ -23,9 +23,9 @@ test('a node whose own address is set as that of the cluster keeps its link', ()
   assert.equal(lanLinks([{ ...ETH0, addresses: [OWN] }], 'wg0', OWN.address).length, 1);
 });
 
-test('an IPv6 address is known in any spelling', () => {
-  const own = { family: 'IPv6', address: 'fd00::7', prefix: 64 } as const;
-  const addresses = [own, { ...own, address: 'fd00::50', prefix: 128 }];
+test('an IPv6 address is known in any spelling, also beside a lease of DHCPv6', () => {
+  const own = { family: 'IPv6', address: 'fd00::7', prefix: 128 } as const;
+  const addresses = [own, { ...own, address: 'fd00::50' }];
   const links = lanLinks([{ ...ETH0, addresses }], 'wg0', 'FD00:0::0050');
   assert.equal(linkFor('FD00:0::0050', links), 'eth0');
   assert.throws(() => linkFor('fd00:0::7', links), /belongs to this node/);

@@ -1,4 +1,4 @@
-import { bitsOf, sameAddress, sameNetwork, withPort } from '../../../settings/ip-address.ts';
+import { bitsOf, isOnLink, sameAddress, withPort } from '../../../settings/ip-address.ts';
 import { parseNetwork } from '../../../settings/ipv4.ts';
 import { exposedPorts } from '../../config/expose.ts';
 import type { Link } from '../../engine/resources.ts';
@@ -8,7 +8,8 @@ import { createAddressHolder } from '../../mesh/service-address.ts';
 import { leaseEndMs } from '../lease-file.ts';
 import type { Role, RoleContext } from '../workload.ts';
 
-/** In an image with the layer `gateway`. */
+const ARPING = '/usr/bin/arping';
+/** Does the same for IPv6, in an image with the layer `gateway`. */
 export const ANNOUNCE = '/usr/lib/clusteros/announce-address';
 const [LOOK_MS, PROBE_MS, CONNECT_MS, IP_MS] = [200, 200, 3_000, 10_000];
 /** The last holder may still be removing it. */
@@ -31,7 +32,7 @@ export function createLanAddress(): Role {
   return {
     name: 'lan-address',
     placement: 'holder',
-    program: ANNOUNCE,
+    program: ARPING,
     isWanted: ({ expose }) => expose.address !== undefined,
     async prepare(context, signal) {
       place = placeIn(context);
@@ -40,13 +41,7 @@ export function createLanAddress(): Role {
       const holder = createAddressHolder(place.link);
       await holder.hold(withPrefix(place.address), await leaseEndMs(context.leaseFile)).finally(holder.end);
     },
-    units: ({ fence }) => [
-      {
-        name: 'role-lan-address',
-        argv: [ANNOUNCE, place.link, place.address],
-        configDigest: fence,
-      },
-    ],
+    units: ({ fence }) => [{ ...announcerOf(place), configDigest: fence }],
     tend: ({ leaseFile }, signal) => followLease(place, leaseFile, signal),
     // The address goes when `tend` ends.
     needsAgent: () => true,
@@ -61,12 +56,19 @@ export function createLanAddress(): Role {
   };
 }
 
+/** For as long as the role lasts: a single announcement can get lost. */
+function announcerOf({ address, link }: Place) {
+  return bitsOf(address) === 32
+    ? ({ name: 'role-lan-address', argv: [ARPING, '-q', '-U', '-i', '2', '-I', link, address] } as const)
+    : ({ name: 'role-lan-address-ndp', argv: [ANNOUNCE, link, address] } as const);
+}
+
 /** The interface whose network has the address. Pure. @throws AgentError `gateway.address` */
 export function linkFor(address: string, links: readonly Pick<Link, 'name' | 'addresses'>[]): string {
   for (const { name, addresses } of links) {
     if (addresses.some((own) => sameAddress(own.address, address)))
       throw unusable(address, 'it belongs to this node');
-    const network = addresses.find((own) => sameNetwork(address, own.address, own.prefix));
+    const network = addresses.find((own) => isOnLink(address, own));
     if (network === undefined) continue;
     if (address === network.broadcast || parseNetwork(`${address}/${network.prefix}`) !== undefined)
       throw unusable(address, 'it is the first or last address of its network');

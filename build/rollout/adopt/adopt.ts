@@ -1,9 +1,11 @@
 /** A machine that keeps its system becomes a node: look, examine, send, install, hand over the key, wait. */
+
 import { BASE_NAMES, type BaseName } from '../../../image-layers/layer.ts';
 import { OperatorError } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import type { Detail } from '../../progress.ts';
 import { AGENT_FACT } from '../agent/scripts.ts';
+import { ON_TRIAL } from '../agent/trial.ts';
 import { type NewAgent, updateAgent } from '../agent/update.ts';
 import { FACTS_SCRIPT, type Facts, factsIn, sayingsIn } from '../facts.ts';
 import type { Machine } from '../machine.ts';
@@ -42,7 +44,7 @@ const EXAMINE_LIMIT_MS = 300_000;
 
 type Report = (detail: Detail) => void;
 
-/** @throws OperatorError `adopt.*`, `seed.refused`, `node.*`, `ssh.*`, `disk.full` */
+/** @throws OperatorError `adopt.*`, `agent.*`, `seed.refused`, `node.*`, `ssh.*`, `disk.full` */
 export async function adopt(
   ssh: Ssh,
   machine: Machine,
@@ -58,7 +60,8 @@ export async function adopt(
   const isCurrent = state === 'installed' && installed === version;
   const agent = await options.agent();
   const hasAgent = sayingsIn(stdout)('digest') === agent.sha256;
-  if (isCurrent && hasAgent && facts.agent?.state === 'ready') return { outcome: 'unchanged', version };
+  const isReady = facts.agent?.state === 'ready';
+  if (isCurrent && hasAgent && isReady) return { outcome: 'unchanged', version };
   if (!isCurrent || options.onlyCheck) {
     report('looking at what would change');
     const changes = changesIn(
@@ -70,7 +73,19 @@ export async function adopt(
     );
     if (options.onlyCheck) return { outcome: 'checked', version, changes };
     refuse(changes, options.replace);
-    await install(ssh, machine, { version, file }, report);
+    report('making the package');
+    const sent = await file();
+    await ssh.send(machine, sent, report);
+    report(ON_TRIAL);
+    await agent.trial({ name: machine.name, isReady }, async () => {
+      report('installing the packages');
+      const result = await ssh.run(machine, installing(sent.sha256, version), {
+        asRoot: true,
+        onLine: report,
+      });
+      if (result.exitCode !== 0) throw notInstalled(result);
+      if (isReady) await untilReady(ssh, machine, report);
+    });
   }
   if (!hasAgent) await updateAgent(ssh, machine, agent, report);
   await admit(ssh, machine, options.offer, report);
@@ -121,19 +136,6 @@ function refuse({ obstacles, replaces }: Changes, mayReplace: boolean): void {
       evidence: replaces.join('\n'),
       fix: 'allow it with --replace; files come back with rollout remove',
     });
-}
-
-async function install(
-  ssh: Ssh,
-  machine: Machine,
-  { version, file }: Pick<HostPackage, 'version' | 'file'>,
-  report: Report,
-): Promise<void> {
-  report('making the package');
-  const sent = await file();
-  await ssh.send(machine, sent, report);
-  const result = await ssh.run(machine, installing(sent.sha256, version), { asRoot: true, onLine: report });
-  if (result.exitCode !== 0) throw notInstalled(result);
 }
 
 const LAST_LINES = 8;

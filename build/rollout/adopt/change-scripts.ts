@@ -32,6 +32,9 @@ apt install --fix-broken
 is_current
 rm -f ${SENT}/*
 rmdir ${SENT}
+# This waits for the restart. What the old agent wrote must not be taken for the state of the new one.
+systemctl start node-agent.service 9>&- || :
+rm -f /run/clusteros/status.json
 left=240
 until [ -e /run/clusteros/status.json ]; do
   left=$((left - 1))

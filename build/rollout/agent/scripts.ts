@@ -55,9 +55,7 @@ mv $agent.new $agent
 sync "\${agent%/*}"
 # The unit has started when the agent says so. What the old one wrote must not be taken for the state of the new one.
 restart() {
-  systemctl stop node-agent.service 9>&-
-  rm -f /run/clusteros/status.json
-  systemctl start node-agent.service 9>&-
+  systemctl restart node-agent.service 9>&- && rm -f /run/clusteros/status.json
 }
 restart 2>/dev/null || {
   journalctl --unit node-agent.service --lines 6 --output cat >&2 || :

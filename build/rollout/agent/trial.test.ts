@@ -33,10 +33,19 @@ test('an agent with which the first node is not ready reaches no other', async (
   ]);
 });
 
-test('a first node that fails for a reason of its own passes the trial on', async () => {
-  assert.deepEqual(await rollOut('disk.full'), ['+a -a +b -b +c -c', 'disk.full', 'updated', 'updated']);
+test('a first node that keeps its old agent passes the trial on', async () => {
+  assert.deepEqual(await rollOut('agent.failed'), [
+    '+a -a +b -b +c -c',
+    'agent.failed',
+    'updated',
+    'updated',
+  ]);
 });
 
 test('a node that was not ready is no trial', async () => {
   assert.match((await rollOut(undefined, 'a'))[0], /-b \+c/);
+});
+
+test('an agent that locks SSH out reaches no other node', async () => {
+  assert.equal((await rollOut('ssh.unreachable'))[0], '+a -a');
 });

@@ -12,6 +12,11 @@ export type Trial = (
   update: () => Promise<void>,
 ) => Promise<void>;
 
+/** The node has its old agent, so the next one has the trial; or nothing more begins anyway. */
+const HARMLESS = ['agent.failed', 'interrupted'];
+
+export const ON_TRIAL = 'waiting until the first node is ready with the new agent';
+
 export function createTrial(): Trial {
   const turns = createTurns();
   let hasPassed = false;
@@ -23,8 +28,8 @@ export function createTrial(): Trial {
       try {
         await update();
       } catch (error) {
-        // After other failures, such as a full disk, the next node has the trial.
-        if (error instanceof OperatorError && error.code.startsWith('node.')) broken = node.name;
+        // A lost connection counts too: the agent makes the firewall.
+        if (!(error instanceof OperatorError && HARMLESS.includes(error.code))) broken = node.name;
         throw error;
       }
       hasPassed = true;
@@ -39,6 +44,6 @@ function withheld(broken: string): OperatorError {
     code: 'agent.withheld',
     exit: 'command',
     message: `it keeps its agent, since ${broken} did not become ready with the new one`,
-    fix: `give ${broken} the earlier agent: npx clusteros-build rollout agent FILE --only ${broken}`,
+    fix: `before you repeat this, repair ${broken}, or give it the earlier agent: npx clusteros-build rollout agent FILE --only ${broken}`,
   });
 }

@@ -17,7 +17,7 @@ import { notANode } from '../status.ts';
 import { untilReady } from '../until-ready.ts';
 import { differenceOf, type Piece } from './difference.ts';
 import { comparing, replacing } from './scripts.ts';
-import { createTrial, type Trial } from './trial.ts';
+import { createTrial, ON_TRIAL, type Trial } from './trial.ts';
 
 interface Patch {
   readonly pieces: readonly Piece[];
@@ -75,9 +75,9 @@ export async function updateAgent(
   if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
   const { pieces, file } = await patchFor(said('chunks'));
   const isReady = freshIn(said('status'))?.state === 'ready';
-  report('waiting until the first node is ready with the new agent');
+  await ssh.send(machine, file, report);
+  report(ON_TRIAL);
   await trial({ name: machine.name, isReady }, async () => {
-    await ssh.send(machine, file, report);
     report('restarting the agent');
     const result = await ssh.run(machine, replacing(file.sha256, sha256, pieces), { asRoot: true });
     if (result.exitCode !== 0) throw notStarted(result);
