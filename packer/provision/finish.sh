@@ -8,6 +8,8 @@ export SOURCE_DATE_EPOCH CLUSTEROS_INITRAMFS
 
 apt-get clean
 rm -rf /usr/sbin/policy-rc.d /var/lib/apt/lists/* /var/cache/apt/*.bin /boot/initrd.img-* /var/lib/initramfs-tools/*
+# PAM creates home directories here, also for the system user whom a package's script becomes by su.
+rm -rf /nonexistent
 sh "$here/hooks/customize" /
 for layer in "$here"/../layers/*/; do
   sh "$here/apply-layer.sh" "${layer%/}"
