@@ -40,6 +40,8 @@ export async function removeK3s(machine: HostMachine): Promise<void> {
   await machine.stopAgent();
   await machine.exec(['pkill', '-KILL', '^(k3s|containerd)']);
   await machine.must([`${K3S_FOLDER}/clean-up`, placesIn(machine.paths).data, 'forget']);
+  // It unpacks itself here, whatever its data-dir is. Both starts must pay for that.
+  await machine.must(['rm', '-rf', '/var/lib/rancher/k3s/data']);
 }
 
 /** With the configuration that the agent has written. */

@@ -13,7 +13,8 @@ import { measureFirst, measureIdle } from './k3s-first.ts';
 import type { Pair } from './k3s-hosts.ts';
 
 const AIMS = { first: 1.1, failover: 1.2, wiped: 1.3, idlePercent: 0.5 };
-const ROUNDS = 3;
+/** The same start takes 8 to 17 s inside k3s (1.34). */
+const ROUNDS = 7;
 
 if (REAL_K3S === undefined) {
   process.stderr.write('bench:k3s needs a real k3s: set CLUSTEROS_K3S=/path/to/k3s\n');

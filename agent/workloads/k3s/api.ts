@@ -110,8 +110,9 @@ async function report(
     if (alive.has(id)) strange.push(name);
     notReady.set(name, alive.has(id) ? await kube.whyNotReady(name) : 'its machine does not answer');
   }
-  await publish(summaryOf({ nodes, seated: serversIn(view), notReady, pods: await kube.pods() }));
-  const own = (await kube.pods('kube-system')).filter(isDown);
+  const pods = await kube.pods();
+  await publish(summaryOf({ nodes, seated: serversIn(view), notReady, pods }));
+  const own = pods.some(isDown) ? (await kube.pods('kube-system')).filter(isDown) : [];
   const last = lasting([...strange, ...own.map(({ name }) => name)], clock.monotonicMs());
   return troubleWith(
     [...notReady].filter(([name]) => strange.includes(name) && last.includes(name)),
