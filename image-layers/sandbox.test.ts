@@ -17,8 +17,25 @@ const valuesOf = (text: string, setting: string): string[] =>
 /** Folders of the agent that hold the cluster key, or take orders. */
 const SECRET = ['/run/clusteros/seed', '/run/clusteros/agent.sock', '/var/lib/clusteros/cluster.key'];
 
+test('these engines are held to the sandbox', () => {
+  assert.deepEqual(UNITS.map(({ path }) => /clusteros-(.*)\.service$/.exec(path)?.[1]).toSorted(), [
+    'etcd',
+    'node-gateway',
+    'node-metrics',
+    'node-munge',
+    'role-jupyterhub',
+    'role-lan-address',
+    'role-lan-address-ndp',
+    'role-page',
+    'role-slurm-accounting',
+    'role-slurm-controller',
+    'role-slurm-database',
+    'serf',
+    'wireguard',
+  ]);
+});
+
 test("no engine can access the seed, the cluster key or the agent's socket", () => {
-  assert.equal(UNITS.length, 12);
   for (const { path, text } of UNITS) {
     const hidden = valuesOf(text, 'TemporaryFileSystem').map((value) => value.replace(/:ro$/, ''));
     const shown = ['BindPaths', 'BindReadOnlyPaths'].flatMap((setting) => valuesOf(text, setting));
