@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
 import { test } from 'node:test';
 import { run, tryRun } from '../host.ts';
 import { type RemoteProgram, readEnd, remoteText, wholeText } from './remote-program.ts';
@@ -45,6 +48,27 @@ test('without its connection a look is ended, and a change is finished', async (
   };
   assert.equal((await outcome('end')).exitCode, 143);
   assert.deepEqual(await outcome('finish'), { began: true, exitCode: 0, stdout: 'done\n' });
+});
+
+test('a change that writes to a lost connection is finished all the same', async () => {
+  using folder = mkdtempDisposableSync(path.join(tmpdir(), 'cos-remote-'));
+  const file = path.join(folder.path, 'done');
+  // More than a pipe holds, and nobody reads it.
+  const script = 'set -e; seq 100000; seq 100000 >&2; echo done >"$1"';
+  const program = { script, args: [file], whenAlone: 'finish' } as const;
+  for (const text of [remoteText(program, MARK), wholeText(program)]) {
+    await run(['/bin/sh', '-c', '/bin/sh -s 2>&1 | head -n 1'], { input: text });
+    assert.equal(readFileSync(file, 'utf8'), 'done\n');
+    rmSync(file);
+  }
+});
+
+test('output and errors of a change stay apart, and its input is a pipe, also in bash', async () => {
+  const program = { script: 'stat -L -c %F /dev/stdin; echo oh >&2', input: 'k'.repeat(1e6) };
+  for (const shell of ['/bin/sh', 'bash']) {
+    const { stdout, stderr } = await run([shell, '-s'], { input: wholeText(program) });
+    assert.deepEqual([stdout.trim(), stderr.trim()], ['fifo', 'oh']);
+  }
 });
 
 test('a whole text ends with the exit code of its program, and a part of it does nothing', async () => {

@@ -25,31 +25,12 @@ export const PLAIN_SHELL = 'exec /bin/sh -s';
 export const ROOT_SHELL = `exec /bin/sh -c 'if [ "$(id -u)" = 0 ]; then exec /bin/sh -s; fi; exec sudo -n /bin/sh -s'`;
 
 /** @param mark a line that no program writes: it is new for each call */
-export function remoteText({ script, args, input, whenAlone }: RemoteProgram, mark: string): string {
-  const { command, from, text } = callOf({ script, args, input }, mark);
-  const guard =
-    whenAlone === 'finish'
-      ? 'guard='
-      : // The connection is our standard input: nothing is ever sent on it, so a read returns when it ends.
-        // The program's process group exists a moment later than the program.
-        `{
-read -r _ <&3
-kill -s TERM -- "-$work" || kill -s TERM "$work"
-sleep 5
-kill -s KILL -- "-$work"
-} >/dev/null 2>&1 &
-guard=$!`;
+export function remoteText(program: RemoteProgram, mark: string): string {
   // One compound command: if only a part of it arrives, sh runs nothing.
   return `{
 exec 3<&0 </dev/null
-${whenAlone === 'finish' ? "trap '' HUP PIPE" : ':'}
 printf '%s\\n' ${mark}
-${command} 3<&- ${from} &
-${text}work=$!
-${guard}
-wait "$work"
-code=$?
-[ -z "$guard" ] || kill "$guard"
+${(program.whenAlone === 'finish' ? finishing : ending)(callOf(program))}
 printf '\\n%s %s\\n' ${mark} "$code"
 exit 0
 }
@@ -61,20 +42,46 @@ exit 0
  * always finished, and equal programs have equal texts.
  */
 export function wholeText(program: Omit<RemoteProgram, 'whenAlone'>): string {
-  const { command, from, text } = callOf(program, 'clusteros-end-of-input');
   return `{
-trap '' HUP PIPE
-${command} ${from}
-${text}exit "$?"
+exec </dev/null
+${finishing(callOf(program))}
+exit "$code"
 }
 `;
 }
 
-function callOf({ script, args = [], input }: Omit<RemoteProgram, 'whenAlone'>, mark: string) {
-  const command = ['setsid', '/bin/sh', '-c', script, 'clusteros', ...args].map(shellWord).join(' ');
-  return input === undefined
-    ? { command, from: '</dev/null', text: '' }
-    : { command, from: `<<'${mark}'`, text: `${input}\n${mark}\n` };
+/** printf is a part of the shell: the input is neither in a list of processes nor, as a here-document may be, in a file. */
+function callOf({ script, args = [], input }: Omit<RemoteProgram, 'whenAlone'>): string {
+  const command = `${['setsid', '/bin/sh', '-c', script, 'clusteros', ...args].map(shellWord).join(' ')} 3<&-`;
+  return input === undefined ? command : `printf '%s\\n' ${shellWord(input)} 2>/dev/null | ${command}`;
+}
+
+/**
+ * The connection is descriptor 3: nothing is ever sent on it, so a read returns when it ends. The program's process group
+ * exists a moment later than the program.
+ */
+function ending(call: string): string {
+  return `${call} &
+work=$!
+{
+read -r _ <&3
+kill -s TERM -- "-$work" || kill -s TERM "$work"
+sleep 5
+kill -s KILL -- "-$work"
+} >/dev/null 2>&1 &
+guard=$!
+wait "$work"
+code=$?
+kill "$guard"`;
+}
+
+/** The program never writes to the connection itself: without one that fails, and `set -e` would end it halfway. */
+function finishing(call: string): string {
+  return `trap '' HUP PIPE
+relay() { cat 2>/dev/null || cat >/dev/null; }
+exec 4>&1
+code=$({ { { ${call} 4>&- 5>&- 6>&-; echo $? >&6; } 2>&1 >&5 | relay >&2; } 5>&1 | relay >&4; } 6>&1)
+[ -n "$code" ] || kill $$`;
 }
 
 /** The start of a script that replaces software: one at a time on a machine. It holds descriptor 9. */

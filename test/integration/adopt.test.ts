@@ -19,6 +19,12 @@ const USELESS_AGENT = `#!/bin/sh
 [ "$1" = version ]
 `;
 
+/** A package that apt takes for one that nothing needs any more. */
+const ORPHAN = `mkdir -p /tmp/orphan/DEBIAN && cd /tmp
+printf 'Package: orphan\\nVersion: 1\\nArchitecture: all\\nMaintainer: me\\nDescription: mine\\n' >orphan/DEBIAN/control
+dpkg-deb --build orphan && dpkg --install orphan.deb && apt-mark auto orphan
+`;
+
 /** All that somebody may notice of a system, but for logs, caches and what packages leave for their return. */
 const LISTING = `
 for place in bin boot etc home opt root srv usr var/lib var/spool; do
@@ -57,21 +63,33 @@ test('machines with a plain Debian become a cluster, and removal restores them',
     assert.deepEqual(await Promise.all([one.sh(LISTING), two.sh(LISTING)]), before);
   });
 
-  await t.test('an adoption that loses its power in the middle goes on when it is repeated', async () => {
-    const ended = rollout('adopt', '--replace', '--only', 'two');
-    await waitFor(
+  const halfInstalled = (host: typeof one) =>
+    waitFor(
       'packages to be half installed',
       async () => {
-        const saw = await two.sh("dpkg -l | grep -c '^i[UFH]' || :");
+        const saw = await host.sh("dpkg -l | grep -c '^i[UFH]' || :");
         return Number(saw) > 5 ? { done: true, value: undefined } : { done: false, saw };
       },
       { deadlineMs: LIMIT_MS, everyMs: 200 },
     );
+
+  await t.test('an adoption that loses its connection finishes its packages alone', async () => {
+    const ended = rollout('adopt', '--replace', '--only', 'one');
+    await halfInstalled(one);
+    await one.sh('pkill -KILL -x sshd-session');
+    assert.equal((await ended).of.one?.error?.code, 'ssh.lost');
+    assert.equal(await one.sh('flock /run/clusteros-rollout.lock dpkg --audit'), '');
+    assert.equal(await one.sh('systemctl is-active node-agent'), 'active\n');
+  });
+
+  await t.test('an adoption that loses its power in the middle goes on when it is repeated', async () => {
+    const ended = rollout('adopt', '--replace', '--only', 'two');
+    await halfInstalled(two);
     await docker('kill', 'two');
     assert.notEqual((await ended).exitCode, 0);
     await docker('start', 'two');
     const repeated = await rollout('adopt', '--replace');
-    assert.deepEqual(outcomes(repeated), ['adopted', 'updated'], repeated.stdout);
+    assert.deepEqual(outcomes(repeated), ['updated', 'updated'], repeated.stdout);
     const { of } = await rollout('status');
     assert.ok(of.one?.cluster?.uuid);
     assert.equal(of.one.cluster.uuid, of.two?.cluster?.uuid);
@@ -156,9 +174,20 @@ test('machines with a plain Debian become a cluster, and removal restores them',
     await eventually('two is ready', isReady, SOON);
   });
 
+  await t.test('a removal keeps volumes of pods, and packages that the operator has installed', async () => {
+    const data = '/var/lib/rancher/k3s';
+    await two.sh(`mkdir -p ${data}/storage && echo mine >${data}/storage/file && touch ${data}/clusteros-membership`);
+    await two.sh(ORPHAN);
+    const { of, stdout } = await rollout('remove', '--only', 'two');
+    assert.equal(of.two?.removed, true, stdout);
+    assert.equal(await two.sh(`cat ${of.two.kept}/k3s-volumes/file`), 'mine\n');
+    assert.equal(await two.sh('dpkg --status orphan | grep ^Status'), 'Status: install ok installed\n');
+    await two.sh(`dpkg --purge orphan && rm -r /var/lib/rancher ${of.two.kept}`);
+  });
+
   await t.test('removed machines are what they were before', async () => {
     const { of, stdout } = await rollout('remove', '--purge');
-    assert.deepEqual([of.one?.removed, of.two?.removed], [true, true], stdout);
+    assert.deepEqual([of.one?.removed, of.two?.removed], [true, false], stdout);
     const after = await Promise.all([one.sh(LISTING), two.sh(LISTING)]);
     for (const index of [0, 1]) assert.deepEqual(after[index]?.split('\n'), before[index]?.split('\n'));
     assert.equal(await one.sh('serf'), 'mine\n');

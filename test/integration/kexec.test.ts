@@ -106,6 +106,8 @@ test('a machine that runs Debian is installed over SSH', {
 
   await step(t, 'after Ctrl-C it goes on, and comes back with its name, address and host key', async () => {
     list(SYSTEM_DISK);
+    assert.match((await install()).error?.message ?? '', /might choose another disk/);
+    list('disk: {serial: clusteros-root}, wipe: clusteros-root');
     const pinned = readFileSync(at('machines.known_hosts'), 'utf8');
     const running = watch('install', iso);
     await running.says(/Writing +\d+ %/);
@@ -133,7 +135,7 @@ test('a machine that runs Debian is installed over SSH', {
     await machine.dispose();
   });
 
-  await step(t, 'a power cut while it writes leaves a disk that a stick installs to again', async () => {
+  await step(t, 'a power cut while it writes leaves a disk that is marked as unfinished', async () => {
     machine = await boot('second', 'uefi');
     list(SYSTEM_DISK);
     const running = watch('install', iso);

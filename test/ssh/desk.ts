@@ -14,6 +14,7 @@ interface Told {
   readonly id?: string;
   readonly state?: string;
   readonly removed?: boolean;
+  readonly kept?: string;
   readonly sentBytes?: number;
   readonly changes?: { readonly replaces: readonly string[] };
   readonly error?: {

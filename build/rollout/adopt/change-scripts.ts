@@ -63,6 +63,11 @@ if [ -e $state ] && [ "$purge" = keep ] && [ ! -e ${KEPT}/aside ]; then
   mv $state.removing "$aside"
   echo "$aside" >${KEPT}/aside
 fi
+# The reset deletes all that k3s has.
+for data in /var/lib/rancher/k3s /var/lib/rancher/k3s.old; do
+  [ "$purge" = keep ] && [ -e $data/clusteros-membership ] && [ -d $data/storage ] || continue
+  mv --backup=numbered --no-target-directory $data/storage "$(cat ${KEPT}/aside)/\${data##*/}-volumes"
+done
 if systemctl --quiet is-active node-agent.service; then
   node-agent reset --yes --wait 0 9>&-
   left=360
@@ -75,10 +80,13 @@ if systemctl --quiet is-active node-agent.service; then
 fi
 rm -rf $state /run/clusteros
 kept=$(cat ${KEPT}/aside 2>/dev/null || :)
-# Packages that came with ours, and that nothing else needs by now.
-sed 's/:.*//' ${KEPT}/packages | sort -u >/run/clusteros-before
-going=$(apt -o APT::AutoRemove::RecommendsImportant=false -o APT::AutoRemove::SuggestsImportant=false \\
-  --simulate --auto-remove purge ${PACKAGE} | sed -n 's/^Purg \\([^ :]*\\).*/\\1/p' | sort -u | comm -23 - /run/clusteros-before)
+unneeded() {
+  apt -o APT::AutoRemove::RecommendsImportant=false -o APT::AutoRemove::SuggestsImportant=false \\
+    --simulate --auto-remove purge "$@" | sed -n 's/^Purg \\([^ :]*\\).*/\\1/p' | sort -u
+}
+# Only what ours alone needs goes: not what was there before, nor what the operator's later installations have left.
+{ sed 's/:.*//' ${KEPT}/packages; unneeded; } | sort -u >/run/clusteros-before
+going=$(unneeded ${PACKAGE} | comm -23 - /run/clusteros-before)
 apt purge $going
 rm -f /run/clusteros-before
 rmdir /etc/userdb 2>/dev/null || :

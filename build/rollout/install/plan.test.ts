@@ -116,6 +116,8 @@ test('a machine that would not come back, or would lose data without leave, is r
   assert.throws(() => settingsToRetry(MACHINE), { code: 'install.disk' });
   assert.throws(() => settingsToRetry({ ...MACHINE, disk: {} }), { code: 'install.disk' });
   assert.throws(() => settingsToRetry({ ...MACHINE, wipe: ['S1', 'S2'] }), { code: 'install.disk' });
+  assert.throws(() => settingsToRetry({ ...MACHINE, disk: undefined, wipe: 'S1' }), { code: 'install.disk' });
+  assert.match(settingsToRetry({ ...MACHINE, disk: { serial: 'S1' } }), /"wipe":"all"/);
   assert.equal(plan({ agent: 'node-agent' }, {}, { reinstall: true }).disk.serial, 'S1');
 });
 

@@ -49,14 +49,13 @@ function settingsOf({ disk, wipe }: Pick<Machine, 'disk' | 'wipe'>): string {
 
 /** The same for an installer that has failed. @throws OperatorError `install.disk` */
 export function settingsToRetry(machine: Machine): string {
-  // Leave for one serial names the disk too.
-  const [first = '', ...more] = [machine.wipe ?? []].flat();
-  const erasesOne = more.length === 0 && first.toLowerCase() !== 'all';
-  if (erasesOne || machine.disk?.serial !== undefined || isByPlace(machine.disk)) return settingsOf(machine);
+  // Leave to wipe is not enough: the first run may have chosen an empty disk, and shown only that one.
+  const isNamed = machine.disk?.serial !== undefined || isByPlace(machine.disk);
+  if (machine.wipe === undefined || isNamed) return settingsOf(machine);
   throw no(
     'disk',
     'the installer might choose another disk now, and erase it',
-    'name it by its serial, or by /dev/disk/by-path/...',
+    'name it in the inventory: disk: {serial: SERIAL}, or disk: {path: /dev/disk/by-path/...}',
   );
 }
 
