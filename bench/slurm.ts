@@ -8,6 +8,7 @@
  * answer. `first-job`: from `cluster up` to the end of a job on all five nodes.
  */
 import { loadavg } from 'node:os';
+import type { DockerCluster } from '../test/cluster/docker/cluster.ts';
 import { slurmCluster } from '../test/cluster/slurm/cluster.ts';
 import { seconds, table, verdict } from './figures.ts';
 import { type Cost, measureCost } from './slurm-cost.ts';
@@ -29,20 +30,25 @@ if (wants('first-job')) {
     `one cluster after ${seconds(figures.firstJob.clusterMs)} s, a job after ${seconds(figures.firstJob.jobMs)} s`,
   );
 }
-if (wants('cost') || wants('failover')) {
-  const { cluster, end } = await slurmCluster('cosbench', '10.97.0.0/16');
-  try {
-    if (wants('cost')) figures.cost = await measureCost(cluster, say);
-    if (wants('failover')) figures.failover = await measureFailover(cluster, say);
-  } finally {
-    await end();
-  }
-}
+if (wants('cost')) figures.cost = await onNewCluster(measureCost);
+if (wants('failover')) figures.failover = await onNewCluster(measureFailover);
 if (json) process.stdout.write(`${JSON.stringify(figures, undefined, 2)}\n`);
 else {
   say(`\nload ${loadavg()[0]?.toFixed(1)}`);
   const rows = [...costRows(figures.cost), ...failoverRows(figures.failover), ...jobRows(figures.firstJob)];
   say(table([['what', 'figure', 'aim', ''], ...rows]));
+}
+
+/** slurmctld keeps the thousands of jobs of one measurement for minutes. */
+async function onNewCluster<T>(
+  measure: (cluster: DockerCluster, tell: typeof say) => Promise<T>,
+): Promise<T> {
+  const { cluster, end } = await slurmCluster('cosbench', '10.97.0.0/16');
+  try {
+    return await measure(cluster, say);
+  } finally {
+    await end();
+  }
 }
 
 function costRows(cost: Cost | undefined): string[][] {
