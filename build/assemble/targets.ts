@@ -55,6 +55,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
     ownFiles: diskFiles,
     inputs: ({ name }) => [LIVE_FILES, sampleFiles(name)],
     besides: (file) => [bmapOf(file)],
+    appends: true,
     assemble: assembleUsb,
   },
   iso: {
