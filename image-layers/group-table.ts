@@ -1,4 +1,4 @@
-import { GROUP_TABLE } from '../agent/accounts/userdb.ts';
+import { GROUP_TABLE, keysFileOf } from '../agent/accounts/userdb.ts';
 import type { Layer } from './layer.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { Layer } from './layer.ts';
  */
 export const groupTable: Layer = {
   name: 'group_table',
-  summary: 'fast lookups of the groups of the cluster',
+  summary: 'fast lookups of the groups and SSH keys of the cluster',
   packages: { all: ['libnss-cache'] },
   files: [
     {
@@ -24,6 +24,13 @@ services:  files
 ethers:    files
 rpc:       files
 netgroup:  files
+`,
+    },
+    {
+      path: '/etc/ssh/sshd_config.d/20-clusteros-keys.conf',
+      mode: 0o644,
+      text: `# sshd runs AuthorizedKeysCommand twice for a login, but only for a key that is in none of these files.
+AuthorizedKeysFile /etc/userdb/${keysFileOf('%u')} .ssh/authorized_keys .ssh/authorized_keys2
 `,
     },
   ],

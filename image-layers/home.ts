@@ -1,3 +1,4 @@
+import { keysFileOf } from '../agent/accounts/userdb.ts';
 import { HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
 import { HOME_RUN, HOME_SERVER_FILES, homeUnit } from './home-server.ts';
 import type { Layer, LayerFile } from './layer.ts';
@@ -82,7 +83,7 @@ const LOGINS: readonly LayerFile[] = [
     path: '/usr/lib/clusteros/home-answers',
     mode: 0o755,
     text: `#!/bin/sh
-# Whether the shared home directories answer, said within two seconds. Silent ones are asked again after half a minute.
+# Whether the shared home directories answer, said within two seconds. It retries silent ones after half a minute.
 [ -e ${READY} ] || exit 1
 [ ! -e ${SILENT} ] || [ -z "$(find ${SILENT} -newermt '-30 seconds' 2>/dev/null)" ] || exit 1
 # No cache knows this name, and a server that has just restarted answers everything but the opening of a file.
@@ -162,7 +163,7 @@ exit 0
     path: '/etc/ssh/sshd_config.d/15-clusteros-home.conf',
     mode: 0o644,
     text: `# sshd would wait for a silent server: it reads the files of users of this node only, and asks for those of others.
-AuthorizedKeysFile /home/%u/.ssh/authorized_keys
+AuthorizedKeysFile /etc/userdb/${keysFileOf('%u')} /home/%u/.ssh/authorized_keys
 AuthorizedKeysCommand /usr/lib/clusteros/account-keys %u %h
 AuthorizedKeysCommandUser root
 `,

@@ -55,6 +55,10 @@ test('memberships name groups that exist, and a disabled account has neither key
   );
   assert.equal(fieldsOf(files, 'ben.user').locked, true);
   assert.deepEqual(fieldsOf(files, 'ben.user-privileged').privileged, {});
+  assert.deepEqual(
+    [...files].filter(([name]) => name.endsWith('.ssh-keys')),
+    [['anna.ssh-keys', { text: '# org.clusteros.node-agent\nssh-ed25519 AAAA anna\n', mode: 0o644 }]],
+  );
 });
 
 test('the table of groups has the same groups and members as the records', () => {
@@ -117,7 +121,7 @@ test('a thousand accounts take little processor time', async (t) => {
   await smallFiles.change(userdb, written, removed);
   const { user, system } = process.cpuUsage(before);
   t.diagnostic(`${written.size} files, ${Math.round((user + system) / 1_000)} ms`);
-  assert.equal(readdirSync(userdb).length, 7_003);
+  assert.equal(readdirSync(userdb).length, 8_003);
   // Less than one on an idle machine.
   assert.ok(user + system < 5_000_000, `${user + system} us`);
 });

@@ -53,6 +53,11 @@ export function withLoginNode(records: Records): Records {
 /** The groups once more, as group(5), for the layer `group_table`. */
 export const GROUP_TABLE = 'clusteros.group-table';
 
+/** The public keys of an account once more, as authorized_keys of sshd(8), for the same layer. */
+export function keysFileOf(name: string): string {
+  return `${name}.ssh-keys`;
+}
+
 function tableOf(groups: readonly { name: string; id: number; members?: readonly string[] }[]): SmallFile {
   const lines = groups.map(({ name, id, members = [] }) => `${name}:x:${id}:${members.join()}\n`);
   return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
@@ -83,6 +88,8 @@ function addUser(
   files.set(`${id}.user`, { target: `${name}.user` });
   files.set(`${name}.user-privileged`, record({ privileged: secrets }, SECRET));
   files.set(`${id}.user-privileged`, { target: `${name}.user-privileged` });
+  if (secrets.sshAuthorizedKeys !== undefined)
+    files.set(keysFileOf(name), { text: `# ${SERVICE}\n${keys.join('\n')}\n`, mode: READABLE });
   // For the helper of the notebooks; systemd ignores it.
   if (link !== undefined && !disabled) files.set(`${name}.login-link`, record(link, SECRET));
 }
