@@ -98,7 +98,7 @@ test('no value can break the YAML of a seed', () => {
     assert.deepEqual(user.users[0].ssh_authorized_keys, [value]);
     assert.equal(user.runcmd, undefined);
     const node = parse(textOf({ ...shared, clusterName: value, join: [value] }, 'clusteros/node.yaml'));
-    assert.deepEqual(node, { cluster: { name: value }, discovery: { join: [value] } });
+    assert.deepEqual(node, { version: 1, cluster: { name: value }, discovery: { join: [value] } });
   }
 });
 

@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
+import { DOCUMENT_VERSION } from '../../settings/check.ts';
 import { definitionSchema } from './schema.ts';
 
 /**
@@ -18,6 +19,7 @@ export function definitionTemplate(name: string, schemaPath: string): string {
   const head = [
     `# yaml-language-server: $schema=${schemaPath}`,
     '# Definition of a Cluster-OS image. Commented lines show the default or an example.',
+    `version: ${DOCUMENT_VERSION}`,
   ];
   return `${[head, ...sections].map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
