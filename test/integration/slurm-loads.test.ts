@@ -9,6 +9,7 @@ import type { DockerMachine } from '../cluster/docker/machine.ts';
 import { settled } from '../cluster/forming.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
+import { FAULTS } from '../cluster/slurm/faults.ts';
 import { drained, eachRanOnce, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventually, eventuallyHolds } from '../cluster/waits.ts';
@@ -26,7 +27,7 @@ const EXTRA = [
   ...['NodeSet=ssd Feature=disk=ssd', 'PartitionName=fast Nodes=ssd'],
 ];
 
-describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, loads and faults', 7) }, () => {
+describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, loads and faults', 20) }, () => {
   let cluster: DockerCluster;
   let end: (() => Promise<void>) | undefined;
   before(async () => {
@@ -70,26 +71,37 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
     await on.must(['node-agent', 'slurm', 'resume', holder.name]);
   });
 
-  scenario('an idle queue takes jobs after a power cut of its machine', async (holder, other) => {
-    await holder.powerCut();
-    const options = [`--exclude=${holder.name}`];
-    const { accepted } = await submit(other, { prefix: 'idle', count: 2, seconds: 0, options });
-    await eachRanOnce(cluster.machines, accepted, other);
-    await holder.powerOn();
-  });
+  for (const [index, { what, strike, mend }] of FAULTS.entries()) {
+    scenario(`an idle queue takes jobs after its machine ${what}`, async (holder, other) => {
+      await clock.pause(SAVED_MS);
+      await strike(holder, cluster.machines);
+      const options = [`--exclude=${holder.name}`];
+      const { accepted } = await submit(other, { prefix: `idle${index}x`, count: 2, seconds: 0, options });
+      await eachRanOnce(cluster.machines, accepted, other);
+      await mend(holder);
+    });
 
-  scenario('40 running and 200 pending jobs each run once through a power cut', async (holder, other) => {
-    const options = [`--exclude=${holder.name}`, '--partition=many'];
-    const running = await submit(other, { prefix: 'runs', count: 40, seconds: 70, options });
-    await shows(other, ['squeue', '--format=%T'], /(RUNNING\n){40}/);
-    const behind = [...options, `--dependency=afterany:${running.accepted[0]?.job}`];
-    const pending = await submit(other, { prefix: 'waits', count: 200, seconds: 0, options: behind });
-    await clock.pause(SAVED_MS);
-    await holder.powerCut();
-    await eventually('the queue answers', () => queueOn(other), SOON);
-    await holder.powerOn();
-    await eachRanOnce(cluster.machines, [...running.accepted, ...pending.accepted], other);
-  });
+    scenario(
+      `40 running and 200 pending jobs run once, though the machine ${what}`,
+      async (holder, other) => {
+        const options = [`--exclude=${holder.name}`, '--partition=many'];
+        const running = await submit(other, { prefix: `runs${index}x`, count: 40, seconds: 70, options });
+        await shows(other, ['squeue', '--format=%T'], /(RUNNING\n){40}/);
+        const behind = [...options, `--dependency=afterany:${running.accepted[0]?.job}`];
+        const pending = await submit(other, {
+          prefix: `waits${index}x`,
+          count: 200,
+          seconds: 0,
+          options: behind,
+        });
+        await clock.pause(SAVED_MS);
+        await strike(holder, cluster.machines);
+        await eventually('the queue answers', () => queueOn(other), SOON);
+        await mend(holder);
+        await eachRanOnce(cluster.machines, [...running.accepted, ...pending.accepted], other);
+      },
+    );
+  }
 
   scenario('two sides of a partition never both accept jobs, and none vanishes', async (holder, other) => {
     // A controller that begins with a state without the holder's name refuses --exclude.

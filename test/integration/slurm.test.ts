@@ -88,7 +88,7 @@ describe('SLURM on unconfigured machines', () => {
         const { accepted } = await submit(first, {
           ...{ prefix: 'twice', count: 30, seconds: 1, options: [`--nodelist=${first.name}`] },
         });
-        await CRASH.strike(first);
+        await CRASH.strike(first, nodes());
         // It submits one after the other, and notes each.
         const noted = `until grep --quiet '"name":"twice' ${STATE}/lost.json; do sleep 0.05; done 2>/dev/null`;
         const second = await Promise.any(
@@ -97,7 +97,7 @@ describe('SLURM on unconfigured machines', () => {
             return machine;
           }),
         );
-        await POWER.strike(second);
+        await POWER.strike(second, nodes());
         await eventually('the queue answers', () => queueOn(first), SOON);
         await POWER.mend(second);
         await allEnded();
@@ -163,7 +163,7 @@ describe('SLURM on unconfigured machines', () => {
         await clock.pause(500 + random.below(3_000));
         const { slack } = stepOf((await from.agentStatus()).timers?.step ?? USUAL);
         const cutMs = clock.wallClock().getTime();
-        await strike(holder);
+        await strike(holder, nodes());
         await eventually('the queue answers', () => queueOn(from), SOON);
         const silentMs = clock.wallClock().getTime() - cutMs;
         await mend(holder);
@@ -173,8 +173,8 @@ describe('SLURM on unconfigured machines', () => {
         // Docker takes a moment to kill; the next controller answers no sooner than a lease ends.
         const before = late.map(({ atMs }) => atMs).filter((atMs) => atMs < cutMs + KILLED_MS);
         const newest = Math.max(cutMs, ...before);
-        const old = lost.filter(({ atMs }) => newest - atMs > YOUNG_MS * slack);
-        assert.deepEqual(old, [], 'accepted jobs are gone');
+        const others = lost.filter(({ atMs }) => atMs > newest || newest - atMs > YOUNG_MS * slack);
+        assert.deepEqual(others, [], 'accepted jobs are gone');
         t.diagnostic(
           `round ${round}: ${holder.name} ${what}, squeue answers after ${(silentMs / 1000).toFixed(1)} s; ` +
             `${late.length} submitted at that moment, ${lost.length} lost`,
@@ -196,8 +196,8 @@ describe('SLURM on unconfigured machines', () => {
     const ledger = await readLedger(nodes());
     const numbers = accepted.map(({ job }) => job);
     assert.equal(new Set(numbers).size, numbers.length, 'no number was given twice');
-    const twice = accepted.filter(({ tag }) => (ledger.get(tag)?.ends.length ?? 0) > 1);
-    assert.deepEqual(twice, [], 'no job ended twice');
+    const twice = accepted.filter(({ tag }) => (ledger.get(tag)?.begins.length ?? 0) > 1);
+    assert.deepEqual(twice, [], 'no job began twice');
     for (const { tag } of unbroken)
       assert.equal(ledger.get(tag)?.begins.length, 1, `${tag} was not disturbed`);
     return accepted.filter(({ tag }) => (ledger.get(tag)?.ends.length ?? 0) === 0);

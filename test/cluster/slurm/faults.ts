@@ -1,10 +1,12 @@
 /** What happens to the machine that has the controller, and what its owner does about it. */
 import type { DockerMachine } from '../docker/machine.ts';
+import { holderOf } from '../leadership.ts';
 
 export interface Fault {
   /** After the name of the machine: `node1 lost its power`. */
   readonly what: string;
-  strike(machine: DockerMachine): Promise<unknown>;
+  /** @param all machines of the cluster */
+  strike(machine: DockerMachine, all: readonly DockerMachine[]): Promise<unknown>;
   mend(machine: DockerMachine): Promise<unknown>;
 }
 
@@ -34,7 +36,14 @@ export const FAULTS: readonly Fault[] = [
   },
   {
     what: 'had its agent suspended',
-    strike: (machine) => machine.kill('node-agent', 'SIGSTOP'),
+    async strike(machine, all) {
+      await machine.kill('node-agent', 'SIGSTOP');
+      // Its slurmctld answers until the lease ends.
+      await holderOf(
+        all.filter((other) => other !== machine),
+        'slurm-controller',
+      );
+    },
     mend: (machine) => machine.kill('node-agent', 'SIGCONT'),
   },
   {
