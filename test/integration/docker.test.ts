@@ -9,6 +9,7 @@ import { findEngine } from '../../build/docker/engine.ts';
 import { seedFolderOf } from '../../build/docker/state.ts';
 import { run, tryRun } from '../../build/host.ts';
 import { createDockerCluster, type DockerCluster } from '../cluster/docker/cluster.ts';
+import { placeSmallWorkloads } from '../cluster/docker/small-workloads.ts';
 import { settled } from '../cluster/forming.ts';
 import { assertConfined } from '../cluster/systemd/confined.ts';
 import { liveThrough } from '../cluster/systemd/life.ts';
@@ -73,19 +74,8 @@ describe('the quick cluster under Docker', () => {
     assert.match(stdout, /^Loaded image: clusteros:\d+\.\d+\.\d+$/m);
     assert.match(stdout, /^Loaded image: clusteros:debian-13$/m);
     const version = /^Loaded image: (clusteros:\d\S+)$/m.exec(stdout)?.[1] ?? '';
-    const inside = async (...words: string[]) =>
-      (
-        await docker(
-          'run',
-          '--rm',
-          '--network',
-          'none',
-          '--entrypoint',
-          words[0] ?? '',
-          version,
-          ...words.slice(1),
-        )
-      ).stdout;
+    const inside = async (program: string, ...words: string[]) =>
+      (await docker('run', '--rm', '--network', 'none', '--entrypoint', program, version, ...words)).stdout;
     assert.match(await inside('stat', '-c', '%a', '/usr/bin/sudo'), /^4755$/m);
     assert.match(await inside('stat', '-c', '%h', '/usr/bin/perl'), /^2$/m);
     const left =
@@ -182,10 +172,11 @@ describe('the quick cluster under Docker', () => {
         checks.filter(({ result }: CheckView) => result === 'failed'),
         [],
       );
-      assert.ok(
-        absent.every(({ reason }: CheckView) => / is not part of this image$/.test(reason ?? '')),
-        JSON.stringify(absent),
+      assert.deepEqual(
+        absent.filter(({ id }: CheckView) => !/^(pods\.|slurm\.mpi$)/.test(id)),
+        [],
       );
+      t.diagnostic(absent.map(({ id, reason }: CheckView) => `${id}: ${reason}`).join('; '));
       assert.deepEqual(counts, {
         cluster: NAME,
         passed: 56 - absent.length,
@@ -219,6 +210,10 @@ describe('the quick cluster under Docker', () => {
       await settled(cluster.machines, IN_TIME);
     });
   });
+
+  test('page and exporters follow labels, a move and a killed holder', { skip: FAULTS }, (t) =>
+    scenario(t, () => placeSmallWorkloads(cluster)),
+  );
 
   test('an isolated node and a node with a new address rejoin', { skip: FAULTS }, async (t) => {
     await scenario(t, async () => {
