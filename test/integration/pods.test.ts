@@ -105,6 +105,12 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
     await shows('node2', `${kubectl} get pods`, /must be logged in/);
   });
 
+  test('members of k3s-admin may use kubectl, and other accounts may not', async () => {
+    await on('node2', 'node-agent user add bo --group k3s-admin && node-agent user add cy');
+    await shows('node4', "su bo --command 'kubectl get nodes'", /node5 +Ready/);
+    assert.match(await on('node4', "su cy --command 'kubectl get nodes'"), /permission denied/i);
+  });
+
   test('a job goes before busy pods, and neither starves the daemons of the other', async (t) => {
     const placed = `--overrides='{"spec":{"nodeName":"node3"}}'`;
     await shows('node3', `kubectl run busy ${IDLE_IMAGE} ${placed}`, /created/);
@@ -128,6 +134,20 @@ describe('a quick cluster with Kubernetes', { skip: WITHOUT_K3S }, () => {
     await shows(other, pods, new RegExp(`^web.* Running .* (?!${first})node\\d.*\\n$`));
     await run(['docker', 'start', `${NAME}-${first}`], options());
     await shows(other, `kubectl get node ${first}`, / Ready /);
+  });
+
+  test('a node that leaves waits for a PodDisruptionBudget, and says so', async () => {
+    const pods = 'kubectl get pods --selector app=web --no-headers --output wide';
+    await shows('node1', 'kubectl create pdb web --selector app=web --min-available 1', /created/);
+    const [leaver = ''] = /node\d/.exec(await on('node1', pods)) ?? [];
+    const other = leaver === 'node1' ? 'node2' : 'node1';
+    const left = on(leaver, 'node-agent leave --yes');
+    await shows(leaver, 'node-agent status', /waiting for pods to move.*default\/web-/s);
+    assert.match(await on(other, pods), new RegExp(`^web.* Running .* ${leaver} `));
+    await shows(other, 'kubectl delete pdb web', /deleted/);
+    await left;
+    await shows(other, pods, new RegExp(`^web.* Running .* (?!${leaver})node\\d.*\\n$`));
+    await shows(other, `kubectl get node ${leaver}`, /not found/);
   });
 });
 

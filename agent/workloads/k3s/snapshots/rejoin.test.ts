@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
+import { howMany } from '../../../../test/depth.ts';
 import type { View } from '../../../engine/controller.ts';
 import { randomFrom } from '../../../testing/random.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
@@ -107,10 +108,12 @@ test('after a restore the servers join the restored one, and none that still run
   }
 });
 
+const ROUNDS = howMany(50, 2_000, 'schedules of voters that begin a Kubernetes', 2);
+
 test('however voters race and lag behind, one of them begins a Kubernetes', async (t) => {
   const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
   const random = randomFrom(seed);
-  for (let round = 0; round < 50; round += 1) {
+  for (let round = 0; round < ROUNDS; round += 1) {
     const { pass } = servers(t);
     const wanted: string[] = [];
     for (let step = 0; step < 5; step += 1) {
