@@ -130,3 +130,16 @@ test('ages, tables and wrapped lines', () => {
   assert.deepEqual(table(['A', 'B'], [['xyz', undefined]]), ['A    B', 'xyz  -']);
   assert.deepEqual(wrapped('> ', 'aa bb\ncc', 7), ['> aa bb', '  cc']);
 });
+
+test('a role that began with an older state says why', () => {
+  const replica = {
+    generation: 7,
+    copies: ['beta'],
+    lagSeconds: 0,
+    lagBytes: 0,
+    fellBack: 'a: damaged\nb: too',
+  };
+  const roles = READY.roles?.map((role) => ({ ...role, replica })) ?? [];
+  const text = renderStatus({ ...READY, roles }, NOW).replace(/\s+/g, ' ');
+  assert.match(text, /began with an older state \(a: damaged; b: too\)/);
+});

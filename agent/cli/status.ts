@@ -206,13 +206,14 @@ function workloadLines({ name, state, reason, endedBy, since, hint }: WorkloadVi
 
 /** Where copies of the state of a role are, and how much would be lost with this machine. */
 function replicaWords(role: string, it: NonNullable<RoleView['replica']>, now: Date): string {
-  const { copies, committedAt, lagSeconds, lagBytes } = it;
+  const { copies, committedAt, lagSeconds, lagBytes, fellBack } = it;
   const behind = lagSeconds < 1 ? 'up to date' : `${lagSeconds.toFixed(0)} s and ${sizeOf(lagBytes)} behind`;
   return [
     `state of ${role}: ${copies.length === 0 ? 'NO COPY on another node' : `copies on ${copies.join(', ')}`}`,
     ...(committedAt === undefined
       ? ['nothing kept yet']
       : [behind, `last change kept ${ago(committedAt, now)} ago`]),
+    ...(fellBack === undefined ? [] : [`began with an older state (${fellBack.replaceAll('\n', '; ')})`]),
   ].join(', ');
 }
 

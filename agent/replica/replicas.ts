@@ -129,7 +129,7 @@ function createKeeper(
       void holder?.end();
       [holder, begun] = [undefined, undefined];
     },
-    state: () => holder && replicaState(holder.state(), ownId()),
+    state: () => holder && replicaState(holder.state(), ownId(), begun?.begin.restored.reason),
     conditions: () => (holder ? replicaConditions(role.name, holder.state(), eligible(), nameOf) : []),
   };
 }

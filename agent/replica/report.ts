@@ -11,6 +11,7 @@ const LATE_MS = 15_000;
 export function replicaState(
   { record, committedAt, lagMs, lagBytes }: HolderState,
   me: string,
+  fellBack?: string,
 ): ReplicaState {
   return {
     generation: record.generation,
@@ -18,6 +19,7 @@ export function replicaState(
     copies: record.copies.filter((id) => id !== me),
     lagSeconds: Math.round(lagMs) / 1_000,
     lagBytes,
+    ...(fellBack === undefined ? {} : { fellBack }),
   };
 }
 
