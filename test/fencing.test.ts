@@ -4,7 +4,7 @@ import { handOversIn, overlapsIn, roleHoldsIn } from './cluster/role-holds.ts';
 
 const at = (ms: number, state: string) => `${ms}000000 10000000 ${state}`;
 
-test('a tenure lasts from the first observation of the role to the last', () => {
+test('a hold lasts from the first observation of the role to the last', () => {
   const journal = [at(0, '-'), at(10, 'a'), at(20, 'al'), at(25, 'p'), at(30, 'a'), at(40, '-'), at(50, 'l')];
   assert.deepEqual(roleHoldsIn('n1', journal.join('\n'), 'alp'), [
     { machine: 'n1', fromMs: 10, toMs: 30 },

@@ -70,7 +70,7 @@ const SOURCES = [
   '{agent,build,settings,qemu,firstboot,image-layers,packer,test,bench}/**/*.ts',
   'pulumi/*.ts',
 ];
-const IMPORT = /^(?:import|export)\s[^;]*?from '(\.[^']+\.ts)'/gms;
+const IMPORT = /(?:^(?:import|export)\s[^;]*?from |\bawait import\()'(\.[^']+\.ts)'/gms;
 
 function roomOf(file: string): string {
   const [top = '', next = ''] = file.split('/');

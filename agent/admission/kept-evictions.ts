@@ -1,11 +1,11 @@
 import * as path from 'node:path';
 import * as z from 'zod';
 import type { Controller, Outcome } from '../engine/controller.ts';
-import type { Genesis } from '../engine/resources.ts';
 import { type EtcdClient, EtcdError } from '../etcd/types.ts';
 import type { Events } from '../events/recorder.ts';
 import { files } from '../host.ts';
 import { readRecord } from '../own-record.ts';
+import type { Genesis } from '../records/card.ts';
 import { KEYS } from '../records/keys.ts';
 import { nodeId, nodeName } from '../records/records.ts';
 import type { Registry } from '../registry/registry.ts';

@@ -72,7 +72,7 @@ test('a command reaches its operation, with the node found by name or id prefix'
   ]);
 });
 
-test('an invalid body is refused before anything is done', async (t) => {
+test('an invalid body is refused before it changes anything', async (t) => {
   const { asked, operations } = recorded();
   const socket = await served(t, { operations });
   for (const [path, body] of [

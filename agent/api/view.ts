@@ -1,11 +1,13 @@
 import type { Labels } from '../config/labels.ts';
 import type { StepName } from '../config/settings.ts';
 import { slowestOf, stepOf } from '../config/steps.ts';
-import { type CardFacts, cardFacts } from '../discovery/card.ts';
+import { shownCard } from '../discovery/card.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Consensus, KnownCard, Place, Resources, Timers } from '../engine/resources.ts';
 import type { Event } from '../events/event.ts';
 import type { Status } from '../node/status.ts';
+import type { Card } from '../records/card.ts';
+import type { SignedCard } from '../records/signed-card.ts';
 import { nodeLabels } from '../registry/node-labels.ts';
 import type { RegisteredNode } from '../registry/registry.ts';
 import { wallTimes } from '../wall-time.ts';
@@ -122,10 +124,10 @@ export function statusDocument(status: Status, view: ClusterView | undefined): S
  * @param nowMs monotonic, of the same clock as the resources' times
  * @param now the same moment as a time of day
  */
-export function viewOf(scene: ClusterSnapshot, nowMs: number, now: Date): ClusterView {
-  const { consensus, gossip, mesh } = scene;
+export function viewOf(snapshot: ClusterSnapshot, nowMs: number, now: Date): ClusterView {
+  const { consensus, gossip, mesh } = snapshot;
   const isoOf = wallTimes(nowMs, now);
-  const members = membersOf(scene, isoOf);
+  const members = membersOf(snapshot, isoOf);
   const nameOf = (id: string | undefined) =>
     id && (members.find((member) => member.id === id)?.name ?? id.slice(0, 8));
   const alive = members.filter(({ status }) => status === 'alive');
@@ -136,7 +138,7 @@ export function viewOf(scene: ClusterSnapshot, nowMs: number, now: Date): Cluste
       founder: genesis?.founder,
       confirmed: consensus?.confirmed ?? false,
       expect: genesis?.expect,
-      ...(scene.keyFingerprint === undefined ? {} : { keyFingerprint: scene.keyFingerprint }),
+      ...(snapshot.keyFingerprint === undefined ? {} : { keyFingerprint: snapshot.keyFingerprint }),
     },
     gossip: {
       running: gossip?.running ?? false,
@@ -167,17 +169,18 @@ export function viewOf(scene: ClusterSnapshot, nowMs: number, now: Date): Cluste
       alarms: consensus?.alarms ?? [],
       ...(consensus?.snapshot === undefined ? {} : { snapshot: agedSnapshot(consensus.snapshot, now) }),
     },
-    timers: scene.timers && {
-      ...scene.timers,
-      restarting: nameOf(scene.registry?.timers?.turn),
-      agreed: scene.registry?.timers?.agreed?.step,
-      answerMs: stepOf(slowestOf([scene.timers.step, scene.timers.need]) ?? scene.timers.step).answerMs,
+    timers: snapshot.timers && {
+      ...snapshot.timers,
+      restarting: nameOf(snapshot.registry?.timers?.turn),
+      agreed: snapshot.registry?.timers?.agreed?.step,
+      answerMs: stepOf(slowestOf([snapshot.timers.step, snapshot.timers.need]) ?? snapshot.timers.step)
+        .answerMs,
     },
     members,
-    roles: rolesOf(scene, nameOf, isoOf),
-    workloads: workloadsOf(scene, isoOf),
-    refusals: scene.refusals ?? [],
-    events: scene.events ?? [],
+    roles: rolesOf(snapshot, nameOf, isoOf),
+    workloads: workloadsOf(snapshot, isoOf),
+    refusals: snapshot.refusals ?? [],
+    events: snapshot.events ?? [],
   };
 }
 
@@ -191,16 +194,16 @@ function agedSnapshot(snapshot: SnapshotFacts, now: Date) {
 }
 
 /** All nodes that gossip or the registry lists, evicted ones too; by name. */
-function membersOf(scene: ClusterSnapshot, isoOf: (ms: number) => string): MemberView[] {
-  const facts = factsById(
-    scene.ownCard === undefined ? [] : [scene.ownCard],
-    scene.cards,
-    scene.registry?.nodes,
+function membersOf(snapshot: ClusterSnapshot, isoOf: (ms: number) => string): MemberView[] {
+  const cards = cardsById(
+    snapshot.ownCard === undefined ? [] : [snapshot.ownCard],
+    snapshot.cards,
+    snapshot.registry?.nodes,
   );
-  const gossiped = new Map((scene.gossip?.members ?? []).map((member) => [member.id, member]));
-  const labels = nodeLabels(scene.registry);
-  const self = scene.ownCard && cardFacts(scene.ownCard)?.id;
-  const { evicted = [], evictedNames = {} } = scene.registry ?? {};
+  const gossiped = new Map((snapshot.gossip?.members ?? []).map((member) => [member.id, member]));
+  const labels = nodeLabels(snapshot.registry);
+  const self = snapshot.ownCard && shownCard(snapshot.ownCard)?.id;
+  const { evicted = [], evictedNames = {} } = snapshot.registry ?? {};
   const ids = new Set([
     ...gossiped.keys(),
     ...labels.keys(),
@@ -208,9 +211,9 @@ function membersOf(scene: ClusterSnapshot, isoOf: (ms: number) => string): Membe
     ...(self === undefined ? [] : [self]),
   ]);
   const members = [...ids].map((id): MemberView => {
-    const known = facts.get(id);
+    const known = cards.get(id);
     const member = gossiped.get(id);
-    const held = scene.registry?.holders.filter((holder) => holder.id === id) ?? [];
+    const held = snapshot.registry?.holders.filter((holder) => holder.id === id) ?? [];
     return {
       id,
       name: known?.name ?? evictedNames[id] ?? id.slice(0, 8),
@@ -219,13 +222,13 @@ function membersOf(scene: ClusterSnapshot, isoOf: (ms: number) => string): Membe
       since: member && isoOf(member.sinceMs),
       lanAddress: member?.address ?? known?.addresses[0],
       meshAddress: known?.meshAddress,
-      place: placeOf(scene, id, labels.has(id)),
-      leader: scene.consensus?.leader === id,
+      place: placeOf(snapshot, id, labels.has(id)),
+      leader: snapshot.consensus?.leader === id,
       evicted: evicted.includes(id),
       roles: held.map(({ role }) => role).sort(),
       labels: labels.get(id) ?? {},
-      agent: known?.agent,
-      image: known?.image,
+      agent: known?.versions.agent,
+      image: known?.versions.image,
     };
   });
   return members.sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
@@ -238,11 +241,11 @@ function placeOf({ consensus }: ClusterSnapshot, id: string, registered: boolean
 }
 
 /** A later source wins: what the registry says is older than what a card says. */
-function factsById(
-  own: readonly Parameters<typeof cardFacts>[0][],
+function cardsById(
+  own: readonly SignedCard[],
   cards: readonly KnownCard[] = [],
   nodes: readonly RegisteredNode[] = [],
-): Map<string, CardFacts> {
+): Map<string, Card> {
   const all = [...nodes.map(({ signed }) => signed), ...cards.map(({ signed }) => signed), ...own];
-  return new Map(all.flatMap((signed) => cardFacts(signed) ?? []).map((facts) => [facts.id, facts]));
+  return new Map(all.flatMap((signed) => shownCard(signed) ?? []).map((card) => [card.id, card]));
 }

@@ -28,18 +28,18 @@ export interface WorkloadView extends Omit<NodeWorkloadState, 'sinceMs'> {
 
 /** Every role that is held, or that this node knows; by name. Pure. */
 export function rolesOf(
-  scene: Pick<Partial<Resources>, 'roles' | 'registry'>,
+  snapshot: Pick<Partial<Resources>, 'roles' | 'registry'>,
   nameOf: (id: string | undefined) => string | undefined,
   isoOf: (ms: number) => string,
 ): RoleView[] {
   const names = new Set([
-    ...(scene.registry?.holders ?? []).map(({ role }) => role),
-    ...(scene.roles ?? []).map(({ role }) => role),
+    ...(snapshot.registry?.holders ?? []).map(({ role }) => role),
+    ...(snapshot.roles ?? []).map(({ role }) => role),
   ]);
   return [...names].sort().map((role) => {
-    const held = scene.registry?.holders.find((holder) => holder.role === role);
-    const here = scene.roles?.find((state) => state.role === role);
-    const report = scene.registry?.reports?.[role];
+    const held = snapshot.registry?.holders.find((holder) => holder.role === role);
+    const here = snapshot.roles?.find((state) => state.role === role);
+    const report = snapshot.registry?.reports?.[role];
     const current = report?.fence === held?.fence ? report : undefined;
     return {
       role,

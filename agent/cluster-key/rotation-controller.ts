@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { cardFacts } from '../discovery/card.ts';
+import { shownCard } from '../discovery/card.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import { AgentError } from '../errors.ts';
 import { EtcdError } from '../etcd/types.ts';
@@ -161,6 +161,6 @@ const WORDS: Readonly<Record<Rotation['phase'], string>> = {
 
 function nameOf(view: View, id: string): string {
   const signed = view.get('registry')?.nodes.find((node) => node.id === id)?.signed;
-  const name = signed && cardFacts(signed)?.name;
+  const name = signed && shownCard(signed)?.name;
   return name ?? id.slice(0, 8);
 }

@@ -1,5 +1,12 @@
 import type { ClusterKey, NextKey, RotationMark } from '../identity/key-uses.ts';
-import { type DriverScene, drive, type FollowerScene, follow, isPast, type Rotation } from './rotation.ts';
+import {
+  type DriverSituation,
+  drive,
+  type FollowerSituation,
+  follow,
+  isPast,
+  type Rotation,
+} from './rotation.ts';
 import {
   acknowledge,
   moveRotation,
@@ -36,7 +43,7 @@ interface RotationSelf {
   readonly drives: boolean;
 }
 
-type RotationScene = Pick<DriverScene, 'alive' | 'voters' | 'quorum'>;
+type RotationSituation = Pick<DriverSituation, 'alive' | 'voters' | 'quorum'>;
 
 export interface PassResult {
   readonly rotation: Rotation | undefined;
@@ -55,7 +62,7 @@ export async function rotationPass(
   etcd: RotationEtcd,
   hooks: RotationHooks,
   self: RotationSelf,
-  scene: RotationScene,
+  situation: RotationSituation,
 ): Promise<PassResult> {
   const stored = await readRotation(etcd);
   const held = await hooks.store.load();
@@ -67,7 +74,7 @@ export async function rotationPass(
     held,
     heldFingerprint: hooks.fingerprint(held.current),
     ack: acks.get(self.id),
-  } satisfies FollowerScene);
+  } satisfies FollowerSituation);
   const followed = await takeStep(step, stored?.rotation, etcd, hooks, self, held);
   const rotation = stored?.rotation;
   if (isPast(rotation, held.reached)) return { rotation, moved: false };
@@ -77,8 +84,8 @@ export async function rotationPass(
     return { rotation, moved: followed === 'moved', waitsFor };
   }
   const recipients = await readRecipients(etcd, rotation.id);
-  const alive = scene.alive.filter((id) => recipients.has(id));
-  const next = drive(rotation, { ...scene, alive, self: self.id, acks });
+  const alive = situation.alive.filter((id) => recipients.has(id));
+  const next = drive(rotation, { ...situation, alive, self: self.id, acks });
   if (next.step === 'advance')
     return { rotation, moved: await moveRotation(etcd, stored, { phase: next.phase }) };
   if (next.step === 'turn') return { rotation, moved: await moveRotation(etcd, stored, { turn: next.node }) };

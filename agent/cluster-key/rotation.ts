@@ -70,7 +70,7 @@ export const ackSchema = z.object({
 });
 
 /** What the driver sees. */
-export interface DriverScene {
+export interface DriverSituation {
   readonly self: string;
   /** Members that are alive, not evicted, and have a sealed copy: the others cannot come along. */
   readonly alive: readonly string[];
@@ -86,17 +86,17 @@ type DriverStep =
   | { readonly step: 'none' };
 
 /** The driver's next step. Pure. */
-export function drive(rotation: Rotation, scene: DriverScene): DriverStep {
+export function drive(rotation: Rotation, situation: DriverSituation): DriverStep {
   const { phase, turn } = rotation;
   if (phase === 'done') return { step: 'none' };
-  if (!scene.quorum) return wait([], 'the cluster has no quorum');
-  const missing = scene.alive.filter((id) => !hasReached(scene.acks.get(id), rotation.id, phase));
+  if (!situation.quorum) return wait([], 'the cluster has no quorum');
+  const missing = situation.alive.filter((id) => !hasReached(situation.acks.get(id), rotation.id, phase));
   if (missing.length === 0) return { step: 'advance', phase: PHASES[PHASES.indexOf(phase) + 1] ?? 'done' };
   if (!ROLLING.has(phase)) return wait(missing, 'not yet acknowledged');
-  const waitingVoters = scene.voters.filter((id) => missing.includes(id));
+  const waitingVoters = situation.voters.filter((id) => missing.includes(id));
   if (turn !== undefined && waitingVoters.includes(turn)) return wait(missing, 'restarting one by one');
   // Ourselves last: the driver would change with the leader.
-  const next = waitingVoters.find((id) => id !== scene.self) ?? waitingVoters[0];
+  const next = waitingVoters.find((id) => id !== situation.self) ?? waitingVoters[0];
   return next === undefined ? wait(missing, 'not yet acknowledged') : { step: 'turn', node: next };
 }
 
@@ -131,7 +131,7 @@ type FollowerStep =
   | { readonly step: 'wait'; readonly for: 'turn' }
   | { readonly step: 'none' };
 
-export interface FollowerScene {
+export interface FollowerSituation {
   readonly self: string;
   readonly isVoter: boolean;
   readonly held: ClusterKey;
@@ -144,12 +144,12 @@ export interface FollowerScene {
  * A node's next step after the rotation in etcd. A node that was away catches up phase by phase; one that died
  * at any moment does the last step again. Pure.
  */
-export function follow(rotation: Rotation | undefined, scene: FollowerScene): FollowerStep {
-  const { held, self, isVoter, ack } = scene;
+export function follow(rotation: Rotation | undefined, situation: FollowerSituation): FollowerStep {
+  const { held, self, isVoter, ack } = situation;
   // A replaced key does not return: the recovery that restored this record starts another rotation.
   if (isPast(rotation, held.reached)) return { step: 'none' };
   if (rotation === undefined) return held.next === undefined ? { step: 'none' } : { step: 'forget' };
-  if (scene.heldFingerprint === rotation.newFingerprint) {
+  if (situation.heldFingerprint === rotation.newFingerprint) {
     if (held.next !== undefined) return { step: 'forget' };
     if (rotation.number > (held.reached?.number ?? 0)) return { step: 'reach' };
     const reached = rotation.phase === 'done' ? 'done' : 'drop';

@@ -211,7 +211,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const eviction = createEviction(discovery.channel);
   const halted = (): HaltReason | undefined =>
     discovery.clones.isClone() ? { code: 'identity.duplicate' } : (departure.reason() ?? eviction.reason());
-  const scene = createSnapshots({
+  const snapshot = createSnapshots({
     store,
     events,
     refusals: discovery.refusals.list,
@@ -244,8 +244,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     every,
     followImages(paths, discovery.channel),
     snapshots.controller,
-    createMetrics({ text: scene.metrics }),
-    observeController({ events, scene: scene.observed }),
+    createMetrics({ text: snapshot.metrics }),
+    observeController({ events, snapshot: snapshot.observed }),
   ];
   const joinsChanged = (addresses: readonly string[]) => {
     joins = addresses;
@@ -264,10 +264,10 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   engine = runControllers({ controllers, store, log, stop, halted: () => halted() !== undefined, giveUp });
   return {
     takeFacts: (facts) => void store.set('facts', facts),
-    conditions: scene.conditions,
-    view: scene.view,
+    conditions: snapshot.conditions,
+    view: snapshot.view,
     api: {
-      ...{ operations, events, metrics: scene.metrics, targets: scene.targets },
+      ...{ operations, events, metrics: snapshot.metrics, targets: snapshot.targets },
       graph: () => graphText(controllers),
     },
     done: engine.done,

@@ -7,7 +7,7 @@ import type { FoundCondition } from '../node/status.ts';
 interface ObserveDeps {
   readonly events: Events;
   /** Everything as it is now. */
-  readonly scene: () => Observed;
+  readonly snapshot: () => Observed;
 }
 
 const LOOK_MS = 1_000;
@@ -30,7 +30,7 @@ export const RESOURCES = [
 ] as const satisfies readonly (keyof Resources)[];
 
 /** Writes down what changes: one look a second at most, so that a storm of changes is few events. */
-export function observeController({ events, scene }: ObserveDeps): Controller {
+export function observeController({ events, snapshot }: ObserveDeps): Controller {
   let before: Observed = {};
   return {
     name: 'events',
@@ -38,7 +38,7 @@ export function observeController({ events, scene }: ObserveDeps): Controller {
     outputs: [],
     whileHalted: true,
     async reconcile() {
-      const after = scene();
+      const after = snapshot();
       for (const happening of changesBetween(before, after)) events.record(happening);
       before = after;
       return { conditions: unwritten(events.problem()), againMs: LOOK_MS };

@@ -27,23 +27,23 @@ test('a node that has left reports it at once, even while its engines are stoppi
   store.set('clusterKey', { current: Buffer.alloc(32, 7) });
   let halted: HaltReason | undefined;
   let found: readonly FoundCondition[] = [];
-  const scene = createSnapshots({
+  const snapshot = createSnapshots({
     store,
     events: { recent: () => [], count: () => 0 },
     refusals: () => [],
     found: () => found,
     halted: () => halted,
   });
-  assert.deepEqual(scene.conditions(), []);
-  assert.equal(scene.view().members.length, 4);
-  assert.equal(scene.view().cluster.keyFingerprint, fingerprint(Buffer.alloc(32, 7)));
+  assert.deepEqual(snapshot.conditions(), []);
+  assert.equal(snapshot.view().members.length, 4);
+  assert.equal(snapshot.view().cluster.keyFingerprint, fingerprint(Buffer.alloc(32, 7)));
 
   halted = LEFT;
   assert.deepEqual(
-    scene.conditions().map(({ code }) => code),
+    snapshot.conditions().map(({ code }) => code),
     ['node.stopping'],
   );
-  assert.match(scene.conditions()[0]?.summary ?? '', /^this node has left its cluster;/);
+  assert.match(snapshot.conditions()[0]?.summary ?? '', /^this node has left its cluster;/);
   found = LEFT.condition === undefined ? [] : [LEFT.condition];
-  assert.deepEqual(scene.conditions(), found);
+  assert.deepEqual(snapshot.conditions(), found);
 });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { formatIPv4, isPrivate, parseNetwork, sizeOf } from '../../settings/ipv4.ts';
 import { LOG_LEVELS } from '../log.ts';
 import { exposeConflicts, exposeSchema } from './expose.ts';
 import { labelsSchema } from './labels.ts';
@@ -208,14 +209,7 @@ function isJoinAddress(text: string): boolean {
 }
 
 function isPrivateRange(text: string): boolean {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
-  if (match === null) return false;
-  const [a = 256, b = 256, c = 256, d = 256, bits = 33] = match.slice(1).map(Number);
-  if ([a, b, c, d].some((byte) => byte > 255) || bits < 8 || bits > 24) return false;
-  const network = ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
-  if ((network & (0xffffffff >>> bits)) !== 0) return false;
-  if (a === 10) return true;
-  if (a === 172) return (b & 0xf0) === 16 && bits >= 12;
-  if (a === 192) return b === 168 && bits >= 16;
-  return a === 100 && (b & 0xc0) === 64 && bits >= 10;
+  const network = parseNetwork(text);
+  if (network === undefined || network.prefix > 24) return false;
+  return [network.first, network.first + sizeOf(network.prefix) - 1].map(formatIPv4).every(isPrivate);
 }

@@ -9,7 +9,7 @@ const member = (name: string) => ({ id: name, name, peerUrls: [], clientUrls: []
 const facts = (more: Partial<ConditionFacts>): ConditionFacts => ({
   durable: { genesis, confirmed: true, clusterId: '1' },
   observation: observationOf('a', { expect: 6, present: ['b', 'c'], known: ['b', 'c'] }),
-  founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
+  founding: { step: { kind: 'none' }, twoClusters: { kind: 'none' }, differing: [] },
   joining: { kind: 'run' },
   unit: { state: 'running', lastLines: [] },
   meshReady: true,
@@ -43,7 +43,7 @@ describe('what keeps the cluster from being ready', () => {
   test('a waiting node names the machines it sees, and how many more it needs', () => {
     const step = { kind: 'wait', for: 'machines', seen: 3, needed: 4 } as const;
     const [found] = conditionsOf(
-      facts({ durable: {}, founding: { step, meeting: { kind: 'none' }, differing: [] } }),
+      facts({ durable: {}, founding: { step, twoClusters: { kind: 'none' }, differing: [] } }),
     );
     assert.deepEqual(found, {
       code: 'consensus.waiting',
@@ -57,7 +57,7 @@ describe('what keeps the cluster from being ready', () => {
   test('too many machines are listed, with both solutions', () => {
     const step = { kind: 'wait', for: 'expect', known: 4 } as const;
     const observation = { ...facts({}).observation, expect: 3, known: ['b', 'c', 'd'] };
-    const founding = { step, meeting: { kind: 'none' }, differing: [] } as const;
+    const founding = { step, twoClusters: { kind: 'none' }, differing: [] } as const;
     assert.deepEqual(conditionsOf(facts({ durable: {}, observation, founding })), [
       {
         code: 'consensus.expect-exceeded',
@@ -76,7 +76,7 @@ describe('what keeps the cluster from being ready', () => {
     const carriedBy = (carriers: string[], expect = 5) => ({
       ...facts({}).observation,
       expect,
-      sightings: [{ genesis: voted, carriers }],
+      geneses: [{ genesis: voted, carriers }],
     });
     const observation = carriedBy(['a', 'b']);
     const unconfirmed = { observation, quorum: false, quorumLostMs: 10_000, members: [] };
@@ -114,12 +114,12 @@ describe('what keeps the cluster from being ready', () => {
 
   test('both sides list two competing clusters with their nodes', () => {
     const other = { genesis: { ...genesis, uuid: 'u2' }, carriers: ['x'] };
-    const meeting = { kind: 'conflict', others: [other] } as const;
+    const twoClusters = { kind: 'conflict', others: [other] } as const;
     const { nowMs } = facts({}).observation;
     const shown = (sinceMs: number) =>
       conditionsOf(
         facts({
-          founding: { step: { kind: 'none' }, meeting, conflictSinceMs: nowMs - sinceMs, differing: [] },
+          founding: { step: { kind: 'none' }, twoClusters, conflictSinceMs: nowMs - sinceMs, differing: [] },
         }),
       )[0];
     const found = shown(30_000);

@@ -114,19 +114,19 @@ function agreement({ durable, observation, nameOf }: ConditionFacts): FoundCondi
 
 function rivals({
   durable,
-  founding: { meeting, conflictSinceMs = Number.POSITIVE_INFINITY },
+  founding: { twoClusters, conflictSinceMs = Number.POSITIVE_INFINITY },
   observation,
   nameOf,
 }: ConditionFacts): FoundCondition[] {
-  if (meeting.kind !== 'conflict' || durable.genesis === undefined) return [];
+  if (twoClusters.kind !== 'conflict' || durable.genesis === undefined) return [];
   const own = durable.genesis.uuid;
-  const heirs = meeting.others.filter(({ genesis }) => genesis.ancestors?.includes(own));
+  const heirs = twoClusters.others.filter(({ genesis }) => genesis.ancestors?.includes(own));
   const founders = heirs.map(({ genesis }) => nameOf(genesis.founder)).join(', ');
   const ours = carriersOf(durable.genesis, observation);
   const line = (uuid: string, ids: readonly string[]) => `${uuid}: ${ids.map(nameOf).join(', ')}`;
   const evidence = [
     line(durable.genesis.uuid, [observation.self, ...ours].sort()),
-    ...meeting.others.map(({ genesis, carriers }) => line(genesis.uuid, carriers)),
+    ...twoClusters.others.map(({ genesis, carriers }) => line(genesis.uuid, carriers)),
   ].join('\n');
   if (observation.nowMs - conflictSinceMs < GIVEN_UP_MS) {
     return [
@@ -143,7 +143,7 @@ function rivals({
     {
       code: 'consensus.two-clusters',
       state: durable.confirmed ? 'failed' : 'waiting',
-      summary: `${meeting.others.length + 1} clusters use the same key; they stay separate`,
+      summary: `${twoClusters.others.length + 1} clusters use the same key; they stay separate`,
       evidence,
       endedBy:
         heirs.length === 0

@@ -88,7 +88,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
         return LEFT;
       }
       const hasData = started === true && !staleData;
-      const hasRivals = observation().sightings.some((other) => other.genesis.uuid !== genesis?.uuid);
+      const hasRivals = observation().geneses.some((other) => other.genesis.uuid !== genesis?.uuid);
       const found = await founding.pass({
         hasData,
         empty: hasRivals && hasData && (await member.isEmpty()) && !(await deps.isUsed?.()),

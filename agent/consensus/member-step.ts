@@ -1,9 +1,10 @@
 import type { StepName } from '../config/settings.ts';
 import type { PastState } from '../discovery/own-past.ts';
-import type { Genesis, Mesh } from '../engine/resources.ts';
+import type { Mesh } from '../engine/resources.ts';
 import type { UnitState } from '../engine/units.ts';
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
+import type { Genesis } from '../records/card.ts';
 import { type ClusterLook, NOTHING_SEEN } from './cluster-look.ts';
 import { idBehind, otherEndpoints } from './endpoints.ts';
 import { type JoiningStep, mayBegin, ownMember, planJoining } from './joining.ts';

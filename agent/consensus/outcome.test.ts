@@ -17,7 +17,7 @@ const facts = {
   inputs: { self: 'a', cards: [], settings: settingsSchema.parse({}) } as unknown as Inputs,
   durable: { confirmed: true, genesis: { uuid: 'u', founder: 'a', signature: '' } },
   observation: observationOf('a'),
-  founding: { step: { kind: 'none' }, meeting: { kind: 'none' }, differing: [] },
+  founding: { step: { kind: 'none' }, twoClusters: { kind: 'none' }, differing: [] },
   ...{ member, applied: true, tls: undefined, snapshot: { keeps: false } },
 } as const;
 

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import * as path from 'node:path';
 import { stepOf } from '../config/steps.ts';
-import type { Genesis } from '../engine/resources.ts';
 import { AgentError, expected } from '../errors.ts';
 import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
@@ -12,6 +11,7 @@ import { clock, files, folders, programs } from '../host.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
+import type { Genesis } from '../records/card.ts';
 import { PREFIX } from '../records/keys.ts';
 import { dataFolder, freeName, holdsData, setAside } from './data.ts';
 import { awaited, type LocalEtcd, type Wish } from './local-etcd.ts';

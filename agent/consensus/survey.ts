@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Consensus } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
-import { uuidSchema } from '../genesis/genesis-record.ts';
+import { uuidSchema } from '../records/card.ts';
 
 /** The kind of the request on the peer channel. */
 export const SURVEY = 'survey';

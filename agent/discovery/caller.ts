@@ -18,7 +18,7 @@ export type CallResult = Parameters<typeof afterCall>[1];
 /** Calls nodes in the background, and remembers what came of it. */
 interface Caller {
   /** @returns ms until the next call is due */
-  callDue(scene: Omit<CallInputs, 'attempts' | 'running' | 'nowMs'>): number;
+  callDue(situation: Omit<CallInputs, 'attempts' | 'running' | 'nowMs'>): number;
 }
 
 const FORGOTTEN_MS = 600_000;
@@ -42,9 +42,9 @@ export function createCaller({ exchange, ended, log, now, random }: CallerDeps):
   }
 
   return {
-    callDue(scene) {
+    callDue(situation) {
       const nowMs = now();
-      const { calls, againMs } = planCalls({ ...scene, attempts, running, nowMs });
+      const { calls, againMs } = planCalls({ ...situation, attempts, running, nowMs });
       for (const target of calls) void call(target);
       for (const [key, { nextMs }] of attempts) if (nowMs - nextMs > FORGOTTEN_MS) attempts.delete(key);
       return againMs;

@@ -2,13 +2,11 @@ import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { base58 } from '@scure/base';
 import * as z from 'zod';
 import { inNetwork } from '../../settings/ipv4.ts';
-import { LABEL } from '../config/settings.ts';
-import type { Card } from '../engine/resources.ts';
 import { sign, verify } from '../identity/ed25519.ts';
 import { decodeKey, type Identity } from '../identity/identity.ts';
-import { isForNewer, nodeId } from '../records/records.ts';
+import { type Card, cardSchema } from '../records/card.ts';
+import { isForNewer } from '../records/records.ts';
 import type { SignedCard } from '../records/signed-card.ts';
-import { hostKey } from './host-key.ts';
 import { isUsable } from './ip.ts';
 
 export const CARD_BYTES = 4 * 1024;
@@ -32,35 +30,6 @@ interface CardRules {
   /** Of the mesh, such as 10.42.0.0/16. */
   readonly range: string;
 }
-
-const port = z.int().min(1).max(65535);
-const version = z.string().regex(/^[\w.+:~-]{1,64}$/);
-
-/** What else a card says is of a newer agent, and is covered by the signature: it is passed on unread. */
-const cardSchema = z.object({
-  version: z.literal(1).default(1),
-  id: nodeId,
-  name: z.string().regex(LABEL),
-  sequence: z.int().min(1),
-  meshKey: z.string().length(44),
-  meshAddress: z.string().max(15),
-  addresses: z.array(z.string().max(45)).max(16),
-  ports: z.object({ gossip: port, peer: port, mesh: port, raft: port, etcd: port }),
-  versions: z.object({ agent: version, image: version, serf: version, etcd: version }),
-  genesis: z
-    .object({
-      uuid: z.string().regex(/^[0-9a-zA-Z-]{1,64}$/),
-      founder: nodeId,
-      expect: z.int().min(1).max(1000).optional(),
-      ancestors: z
-        .array(z.string().regex(/^[0-9a-zA-Z-]{1,64}$/))
-        .max(16)
-        .optional(),
-      signature: z.string().max(88),
-    })
-    .optional(),
-  hostKey: hostKey.optional().catch(undefined),
-});
 
 const signedSchema = z.strictObject({
   body: z.string().max(Math.ceil(CARD_BYTES / 3) * 4),
@@ -103,27 +72,14 @@ export function verifyCard(value: unknown, rules: CardRules): CardVerdict {
   return { known: { card, signed, hash: hashOf(bytes) } };
 }
 
-/** Read what a card says, without any proof. Never throws. Pure. */
-export function parseCard(
-  bytes: Buffer,
-  range: string,
-):
+type ReadCard =
   | { readonly card: Card; readonly refused?: undefined }
-  | { readonly card?: undefined; readonly refused: CardRefusal } {
-  let value: unknown;
-  try {
-    value = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-  } catch {
-    return refuse('malformed', 'its card is not JSON');
-  }
-  if (isForNewer(value)) return refuse('newer', 'its card was written for a newer Cluster-OS');
-  const parsed = cardSchema.safeParse(value);
-  if (!parsed.success) {
-    const [issue] = parsed.error.issues;
-    const place = issue?.path.slice(0, 4).join('.') || 'card';
-    return refuse('malformed', `its card has an unknown format: ${place.slice(0, 40)}`);
-  }
-  const card = parsed.data;
+  | { readonly card?: undefined; readonly refused: CardRefusal };
+
+/** Read what a card says, without any proof. Never throws. Pure. */
+export function parseCard(bytes: Buffer, range: string): ReadCard {
+  const { card, refused } = readCard(bytes);
+  if (refused) return { refused };
   if (publicKeyIn(card.id) === undefined) return refuse('impossible', 'its card has an invalid id');
   if (decodeKey(card.meshKey) === undefined) {
     return refuse('impossible', 'its card has an invalid mesh key');
@@ -171,55 +127,28 @@ export function publicKeyIn(id: string): Buffer | undefined {
   }
 }
 
-/** What people want to know of a card. */
-export interface CardFacts {
-  readonly id: string;
-  readonly name: string;
-  readonly meshKey: string | undefined;
-  readonly meshAddress: string | undefined;
-  readonly addresses: readonly string[];
-  readonly agent: string | undefined;
-  readonly image: string | undefined;
+const remembered = new WeakMap<SignedCard, Card | undefined>();
+
+/** Read a card for display only; undefined when it is none. Whoever put it into the resources has verified it. */
+export function shownCard(signed: SignedCard): Card | undefined {
+  return remembered.getOrInsertComputed(signed, () => readCard(Buffer.from(signed.body, 'base64')).card);
 }
 
-const remembered = new WeakMap<SignedCard, CardFacts | null>();
-
-/**
- * Read a card for display only, or undefined when it is none. Its signature was checked by whoever put it into the
- * resources; this only makes sure that a shape we do not know cannot break the view.
- */
-export function cardFacts(signed: SignedCard): CardFacts | undefined {
-  let facts = remembered.get(signed);
-  if (facts === undefined) {
-    facts = factsIn(signed) ?? null;
-    remembered.set(signed, facts);
-  }
-  return facts ?? undefined;
-}
-
-function factsIn(signed: SignedCard): CardFacts | undefined {
-  let card: Record<string, unknown>;
+function readCard(bytes: Buffer): ReadCard {
+  let value: unknown;
   try {
-    card = JSON.parse(Buffer.from(signed.body, 'base64').toString('utf8')) ?? {};
+    value = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch {
-    return undefined;
+    return refuse('malformed', 'its card is not JSON');
   }
-  const { id, name, meshKey, meshAddress, addresses, versions } = card;
-  if (typeof id !== 'string' || typeof name !== 'string') return undefined;
-  const { agent, image } = (versions ?? {}) as Record<string, unknown>;
-  return {
-    id,
-    name,
-    meshKey: nonEmpty(meshKey),
-    meshAddress: nonEmpty(meshAddress),
-    addresses: Array.isArray(addresses) ? addresses.filter((entry) => typeof entry === 'string') : [],
-    agent: nonEmpty(agent),
-    image: nonEmpty(image),
-  };
-}
-
-function nonEmpty(value: unknown): string | undefined {
-  return typeof value === 'string' && value !== '' ? value : undefined;
+  if (isForNewer(value)) return refuse('newer', 'its card was written for a newer Cluster-OS');
+  const parsed = cardSchema.safeParse(value);
+  if (!parsed.success) {
+    const [issue] = parsed.error.issues;
+    const place = issue?.path.slice(0, 4).join('.') || 'card';
+    return refuse('malformed', `its card has an unknown format: ${place.slice(0, 40)}`);
+  }
+  return { card: parsed.data };
 }
 
 function readSigned(value: unknown): SignedCard | CardRefusal {

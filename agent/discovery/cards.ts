@@ -115,11 +115,11 @@ export function createCards(deps: CardsDeps): Cards {
         }
         for (const { signed } of view.get('registry')?.nodes ?? []) take(signed, 'registry');
         table = without(table, new Set([...self.evicted, self.identity.id]));
-        const scene = { ...inputsOf(view), ownId: self.identity.id, cards: table, unanswered: !answered };
+        const situation = { ...inputsOf(view), ownId: self.identity.id, cards: table, unanswered: !answered };
         const againMs =
           self.card === undefined
             ? NO_CARD_MS
-            : caller.callDue({ ...scene, peerPort: settings.discovery.port });
+            : caller.callDue({ ...situation, peerPort: settings.discovery.port });
         const cards = [...table.keys()].sort().map((id) => table.get(id) as KnownCard);
         return { outputs: { cards }, ...(await saved(() => saver.save(table, key), againMs)) };
       },

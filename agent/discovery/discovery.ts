@@ -18,7 +18,7 @@ import { createPeerChannel, type PeerChannel } from './channel/channel.ts';
 import type { ChannelSelf } from './channel/types.ts';
 import { type Clones, createClones } from './clones.ts';
 import { createKeyring, type DiscoveryKey } from './cluster-keys.ts';
-import { knocksController } from './knocks.ts';
+import { invalidKeyController } from './invalid-key.ts';
 import { linksController } from './links.ts';
 import { createLiveness } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
@@ -148,7 +148,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
         keys,
         moreJoins: deps.moreJoins,
       }),
-      knocksController(),
+      invalidKeyController(),
       ownCard,
       cards.controller,
     ],

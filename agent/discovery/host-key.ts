@@ -1,9 +1,6 @@
-import * as z from 'zod';
 import { AgentError } from '../errors.ts';
 import { files } from '../host.ts';
-
-/** The first two words of sshd's public host key: type and base64 of it. The image makes no other type. */
-export const hostKey = z.string().regex(/^ssh-ed25519 [A-Za-z0-9+/]{68}$/);
+import { hostKey } from '../records/card.ts';
 
 const LIMIT = 4_096;
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { inNetwork } from '../../settings/ipv4.ts';
 
 const v4 = z.ipv4();
 const v6 = z.ipv6();
@@ -16,10 +17,12 @@ export function ipVersion(text: string): 0 | 4 | 6 {
  */
 export function isUsable(text: string): boolean {
   const version = ipVersion(text);
-  if (version === 4) {
-    const [first = 0] = text.split('.').map(Number);
-    return first !== 0 && first !== 127 && first < 224;
-  }
+  if (version === 4)
+    return !(
+      inNetwork(text, '0.0.0.0', 8) ||
+      inNetwork(text, '127.0.0.0', 8) ||
+      inNetwork(text, '224.0.0.0', 3)
+    );
   if (version !== 6) return false;
   const lower = text.toLowerCase();
   if (/^[0:]*$/.test(lower) || /^[0:]*:0*1$/.test(lower)) return false;

@@ -27,7 +27,7 @@ export function startRhythm(nowMs: number): Rhythm {
 /**
  * What to send now, and the rhythm after it: a beacon each second for the first 30 s, or until we are in a cluster,
  * and while we are alone; then every 10 to 30 s, the slower the more members there are. Questions make all others answer: they are for
- * those who are alone, with growing pauses. Pure.
+ * those who are alone, with backoff. Pure.
  */
 export function beat(
   rhythm: Rhythm,

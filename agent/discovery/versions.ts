@@ -1,7 +1,7 @@
 import * as path from 'node:path';
-import type { Card } from '../engine/resources.ts';
 import { programs } from '../host.ts';
 import { readImageRecord } from '../node/image-record.ts';
+import type { Card } from '../records/card.ts';
 import { VERSION } from '../version.ts';
 
 /** What others learn of the software here: roles refuse engines that differ. */

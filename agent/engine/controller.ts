@@ -21,7 +21,7 @@ export interface Outcome {
 
 /**
  * A part of the agent: reads some resources, changes the system accordingly, and writes others. It runs when an input
- * changed, after `againMs`, and after a failure with growing pauses; never twice at once. After a failed pass its
+ * changed, after `againMs`, and after a failure with backoff; never twice at once. After a failed pass its
  * outputs stay; while the node is halted it has none.
  */
 export interface Controller {

@@ -1,6 +1,7 @@
 import type { StepName } from '../config/settings.ts';
 import type { ClusterKey } from '../identity/key-uses.ts';
 import type { Facts } from '../node/node-facts.ts';
+import type { Card, Genesis } from '../records/card.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Lateness } from '../timers/choose.ts';
@@ -69,53 +70,6 @@ export interface Contact {
   readonly link?: string | undefined;
   /** Monotonic ms when it was last heard, resolved or told. */
   readonly heardMs: number;
-}
-
-/** Who a node says it is. Signed, see {@link SignedCard}. */
-export interface Card {
-  readonly version: 1;
-  /** base58 of the Ed25519 public key. */
-  readonly id: string;
-  readonly name: string;
-  /** Greater in each newer card of the same node; kept on disk, never from the clock alone. */
-  readonly sequence: number;
-  /** base64 of the WireGuard public key. */
-  readonly meshKey: string;
-  /** The mesh address that the node claims. */
-  readonly meshAddress: string;
-  /** LAN addresses, best first, without the mesh's. */
-  readonly addresses: readonly string[];
-  readonly ports: {
-    readonly gossip: number;
-    readonly peer: number;
-    readonly mesh: number;
-    readonly raft: number;
-    readonly etcd: number;
-  };
-  readonly versions: {
-    readonly agent: string;
-    readonly image: string;
-    readonly serf: string;
-    readonly etcd: string;
-  };
-  /** The cluster that the node has joined or founded; absent before. */
-  readonly genesis?: Genesis | undefined;
-  /** Of its sshd: `ssh-ed25519 AAAA...`; absent without one. */
-  readonly hostKey?: string | undefined;
-}
-
-/** The genesis record of a cluster, distributed with the cards. */
-export interface Genesis {
-  /** Random; etcd's initial cluster token. */
-  readonly uuid: string;
-  /** Node id of the founder. */
-  readonly founder: string;
-  /** The size that the founder waited for, when one was set. */
-  readonly expect?: number | undefined;
-  /** Clusters that this one was recovered from, the latest first; at most 16. */
-  readonly ancestors?: readonly string[] | undefined;
-  /** Ed25519 by the founder over the other fields, base64. */
-  readonly signature: string;
 }
 
 export interface KnownCard {
@@ -261,6 +215,8 @@ export interface ReplicaState {
   readonly lagSeconds: number;
   /** Of the files that changed since. */
   readonly lagBytes: number;
+  /** Why this holder began with an older state than the last committed one. */
+  readonly fellBack?: string | undefined;
 }
 
 export interface NodeWorkloadState {

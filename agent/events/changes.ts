@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { cardFacts } from '../discovery/card.ts';
+import { shownCard } from '../discovery/card.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Condition } from '../node/status.ts';
@@ -38,7 +38,7 @@ function namesFrom(before: Observed, after: Observed): NameOf {
     ...cards.map((known) => known.signed),
     ...(ownCard === undefined ? [] : [ownCard]),
   ]);
-  const names = new Map(signed.flatMap((card) => cardFacts(card) ?? []).map(({ id, name }) => [id, name]));
+  const names = new Map(signed.flatMap((card) => shownCard(card) ?? []).map(({ id, name }) => [id, name]));
   return (id) => names.get(id) ?? id.slice(0, 8);
 }
 

@@ -1,13 +1,13 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import type { Genesis } from '../engine/resources.ts';
 import { createTurns } from '../engine/turns.ts';
 import { AgentError } from '../errors.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import { files } from '../host.ts';
 import { conditionOf, type FoundCondition } from '../node/status.ts';
+import type { Genesis } from '../records/card.ts';
+import { expectSchema, genesisSchema, uuidSchema } from '../records/card.ts';
 import { nodeId } from '../records/records.ts';
-import { expectSchema, genesisSchema, uuidSchema } from './genesis-record.ts';
 
 /** A node promises one founder per round, and the promise survives crashes: see genesis.ts. */
 export interface FoundingPromise {
@@ -18,7 +18,7 @@ export interface FoundingPromise {
   readonly expect: number;
 }
 
-/** What a node must not forget about the cluster's birth and its own part in it. */
+/** What a node must not forget about the cluster's genesis and its own part in it. */
 export interface Durable {
   readonly promise?: FoundingPromise | undefined;
   readonly genesis?: Genesis | undefined;

@@ -1,8 +1,9 @@
 import * as z from 'zod';
-import type { Genesis } from '../engine/resources.ts';
 import { expected } from '../errors.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Log } from '../log.ts';
+import type { Genesis } from '../records/card.ts';
+import { expectSchema, genesisSchema, uuidSchema } from '../records/card.ts';
 import { crowdOf } from './crowd.ts';
 import { type Durable, type FoundingPromise, type Keeper, MOST_DECLINED, promiseSchema } from './durable.ts';
 import {
@@ -13,16 +14,7 @@ import {
   type PromiseRequest,
   planGenesis,
 } from './genesis.ts';
-import {
-  carriersOf,
-  expectSchema,
-  genesisSchema,
-  isConfirmed,
-  isSignedGenesis,
-  signGenesis,
-  uuidOf,
-  uuidSchema,
-} from './genesis-record.ts';
+import { carriersOf, isConfirmed, isSignedGenesis, signGenesis, uuidOf } from './genesis-record.ts';
 import type { Observation } from './observation.ts';
 import {
   answerAdopt,
@@ -44,7 +36,7 @@ export type FoundingKind = 'promise' | 'adopt';
 
 export interface FoundingView {
   readonly step: GenesisStep;
-  readonly meeting: TwoClustersStep;
+  readonly twoClusters: TwoClustersStep;
   /** Monotonic ms since when another cluster is here. */
   readonly conflictSinceMs?: number | undefined;
   /** Nodes that expect another number of machines. */
@@ -143,11 +135,11 @@ export function createFounding(deps: FoundingDeps): Founding {
         await found(deps, { uuid: uuidOf(0, randomUuid()), expect: step.expect }, false);
       if (step.kind === 'adopt') await take({ ...step, why: 'it is running' }, undefined, now);
       await decline(deps, { ...own, durable }, now);
-      const meeting = planTwoClusters({ ...own, durable: keeper.now(), conflictSinceMs }, now);
+      const twoClusters = planTwoClusters({ ...own, durable: keeper.now(), conflictSinceMs }, now);
       // Also while the other one has not answered yet.
-      conflictSinceMs = meeting.kind === 'none' ? undefined : (conflictSinceMs ?? now.nowMs);
-      if (meeting.kind === 'leave') await take(meeting, durable.genesis, now);
-      return { step, meeting, conflictSinceMs, differing };
+      conflictSinceMs = twoClusters.kind === 'none' ? undefined : (conflictSinceMs ?? now.nowMs);
+      if (twoClusters.kind === 'leave') await take(twoClusters, durable.genesis, now);
+      return { step, twoClusters, conflictSinceMs, differing };
     },
 
     async answer(kind, asker, body) {

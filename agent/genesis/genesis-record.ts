@@ -1,36 +1,22 @@
 import { base58 } from '@scure/base';
-import * as z from 'zod';
-import type { Genesis } from '../engine/resources.ts';
 import { sign, verify } from '../identity/ed25519.ts';
 import type { Identity } from '../identity/identity.ts';
-import { nodeId } from '../records/records.ts';
+import type { Genesis } from '../records/card.ts';
+import { genesisSchema, MOST_ANCESTORS } from '../records/card.ts';
 
-const MOST_ANCESTORS = 16;
 const DOMAIN = 'clusteros/genesis/v1';
-const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
-
-export const uuidSchema = z.string().regex(UUID);
-export const expectSchema = z.int().min(1).max(1000);
-
-export const genesisSchema = z.object({
-  uuid: uuidSchema,
-  founder: nodeId,
-  expect: expectSchema.optional(),
-  ancestors: z.array(uuidSchema).max(MOST_ANCESTORS).optional(),
-  signature: z.string().max(120),
-});
 
 /** The genesis of a new cluster, signed by the node that founds it. */
 export function signGenesis(
   founder: Pick<Identity, 'id' | 'seed'>,
-  birth: { uuid: string; expect?: number | undefined; ancestors?: readonly string[] | undefined },
+  fields: { uuid: string; expect?: number | undefined; ancestors?: readonly string[] | undefined },
 ): Genesis {
-  const ancestors = birth.ancestors?.slice(0, MOST_ANCESTORS);
-  const unsigned = { ...birth, ancestors, founder: founder.id };
+  const ancestors = fields.ancestors?.slice(0, MOST_ANCESTORS);
+  const unsigned = { ...fields, ancestors, founder: founder.id };
   return {
-    uuid: birth.uuid,
+    uuid: fields.uuid,
     founder: founder.id,
-    ...(birth.expect === undefined ? {} : { expect: birth.expect }),
+    ...(fields.expect === undefined ? {} : { expect: fields.expect }),
     ...(ancestors === undefined ? {} : { ancestors }),
     signature: sign(founder.seed, messageOf(unsigned)).toString('base64'),
   };
@@ -77,16 +63,16 @@ export function isConfirmed(genesis: Pick<Genesis, 'expect'>, carriers: readonly
 /** Ids of the others whose newest card carries this genesis. Pure. */
 export function carriersOf(
   { uuid }: Pick<Genesis, 'uuid'>,
-  { sightings }: { readonly sightings: readonly { genesis: Genesis; carriers: readonly string[] }[] },
+  { geneses }: { readonly geneses: readonly { genesis: Genesis; carriers: readonly string[] }[] },
 ): readonly string[] {
-  return sightings.find(({ genesis }) => genesis.uuid === uuid)?.carriers ?? [];
+  return geneses.find(({ genesis }) => genesis.uuid === uuid)?.carriers ?? [];
 }
 
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-function messageOf(birth: Omit<Genesis, 'signature'>): Buffer {
-  const { uuid, founder, expect, ancestors } = birth;
+function messageOf(fields: Omit<Genesis, 'signature'>): Buffer {
+  const { uuid, founder, expect, ancestors } = fields;
   return Buffer.from(JSON.stringify([DOMAIN, uuid, founder, expect ?? null, ancestors ?? []]));
 }

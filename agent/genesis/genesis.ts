@@ -1,4 +1,4 @@
-import type { Genesis } from '../engine/resources.ts';
+import type { Genesis } from '../records/card.ts';
 import { crowdOf } from './crowd.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { isConfirmed, majorityOf, roundOf, uuidOf } from './genesis-record.ts';
@@ -86,11 +86,11 @@ function adoptable(
   durable: Durable,
   observation: Observation,
 ): Extract<GenesisStep, { kind: 'adopt' }> | undefined {
-  const { sightings, present } = observation;
+  const { geneses, present } = observation;
   // Without an expected size, a second node carries only what its founder has confirmed. That founder may have left since.
   const hasOutlived = ({ expect, founder }: Genesis) =>
     expect === undefined && !observation.known.includes(founder) && !present.includes(founder);
-  const living = sightings
+  const living = geneses
     .map((sighting) => ({
       ...sighting,
       confirmed: isConfirmed(sighting.genesis, sighting.carriers) || hasOutlived(sighting.genesis),
@@ -141,7 +141,7 @@ function isStuck({ genesis, confirmed }: Durable, observation: Observation, held
     observation.expect === undefined
   )
     return false;
-  const rivals = observation.sightings.some(
+  const rivals = observation.geneses.some(
     (other) => other.genesis.uuid !== genesis.uuid && other.genesis.expect === genesis.expect,
   );
   const patienceMs = Math.min(ROUND_MS * roundOf(genesis), LONGEST_ROUND_MS);
@@ -167,7 +167,7 @@ function withExpectation(
     Math.max(
       promise?.round ?? 0,
       competing?.round ?? 0,
-      ...observation.sightings.map((seen) => roundOf(seen.genesis)),
+      ...observation.geneses.map((seen) => roundOf(seen.genesis)),
     ) + 1;
   const next = { round: nextRound, founder: observation.self, uuid: uuidOf(nextRound, random), expect };
   if (promise?.founder === observation.self && genesis?.uuid !== promise.uuid) {

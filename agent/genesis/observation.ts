@@ -1,5 +1,6 @@
 import type { Settings } from '../config/settings.ts';
-import type { Card, Contact, Genesis, Gossip, KnownCard, Mesh } from '../engine/resources.ts';
+import type { Contact, Gossip, KnownCard, Mesh } from '../engine/resources.ts';
+import type { Card, Genesis } from '../records/card.ts';
 import { isSignedGenesis } from './genesis-record.ts';
 
 /** What a node sees when it decides. Times are monotonic ms of this agent. */
@@ -27,10 +28,10 @@ export interface Observation {
   /** When we last heard of a new one. */
   readonly knownGrewMs?: number | undefined;
   /** The geneses in verified cards of others. */
-  readonly sightings: readonly Sighting[];
+  readonly geneses: readonly SeenGenesis[];
 }
 
-export interface Sighting {
+export interface SeenGenesis {
   readonly genesis: Genesis;
   /** Ids of the nodes whose newest card carries it, sorted. */
   readonly carriers: readonly string[];
@@ -64,7 +65,7 @@ const LONGEST_LOOK_MS = 1_000;
 /** @param startedMs monotonic ms since when others could be seen */
 export function createObserver(startedMs: number): Observer {
   const lastSeenMs = new Map<string, number>();
-  const births = new Map<string, boolean>();
+  const verdicts = new Map<string, boolean>();
   let before = new Set<string>();
   let newestContactMs: number | undefined;
   const heardOf = new Set<string>();
@@ -74,11 +75,11 @@ export function createObserver(startedMs: number): Observer {
   /** The same genesis comes again in every look: its signature is checked once. */
   const isVerified = (value: unknown): value is Genesis => {
     const text = JSON.stringify(value);
-    const known = births.get(text);
+    const known = verdicts.get(text);
     if (known !== undefined) return known;
-    if (births.size > 200) births.clear();
+    if (verdicts.size > 200) verdicts.clear();
     const verdict = isSignedGenesis(value);
-    births.set(text, verdict);
+    verdicts.set(text, verdict);
     return verdict;
   };
 
@@ -123,7 +124,7 @@ export function createObserver(startedMs: number): Observer {
         newestContactMs,
         known,
         knownGrewMs,
-        sightings: sightingsIn(
+        geneses: genesesIn(
           others.map(({ card }) => card),
           isVerified,
         ),
@@ -146,7 +147,7 @@ export function isPresent(
   return member !== undefined && age !== undefined && age <= HANDSHAKE_S;
 }
 
-function sightingsIn(cards: readonly Card[], isVerified: (value: unknown) => value is Genesis): Sighting[] {
+function genesesIn(cards: readonly Card[], isVerified: (value: unknown) => value is Genesis): SeenGenesis[] {
   const found = new Map<string, { genesis: Genesis; carriers: string[] }>();
   for (const { id, genesis } of cards) {
     if (genesis === undefined || !isVerified(genesis)) continue;

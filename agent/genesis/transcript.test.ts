@@ -8,11 +8,11 @@ import { type Transcript, transcribe } from './testing/transcript.ts';
 async function compare(
   name: string,
   options: { readonly size: number; readonly expect?: number },
-  story: (world: SimulatedNetwork, transcript: Transcript) => Promise<void>,
+  story: (network: SimulatedNetwork, transcript: Transcript) => Promise<void>,
 ): Promise<void> {
-  const world = simulateNetwork({ ...options, random: randomFrom(1) });
-  const transcript = transcribe(world);
-  await story(world, transcript);
+  const network = simulateNetwork({ ...options, random: randomFrom(1) });
+  const transcript = transcribe(network);
+  await story(network, transcript);
   await matchesGolden(new URL(`testdata/${name}.txt`, import.meta.url), transcript.text());
 }
 
@@ -21,8 +21,8 @@ const startAll = ({ machines }: SimulatedNetwork) => {
 };
 
 test('three expected machines that start together agree on one cluster', () =>
-  compare('three-machines', { size: 3, expect: 3 }, async (world, transcript) => {
-    startAll(world);
+  compare('three-machines', { size: 3, expect: 3 }, async (network, transcript) => {
+    startAll(network);
     await transcript.run(30_000);
   }));
 
@@ -31,12 +31,12 @@ test('two clusters without data that meet become one, and two with data report a
     ['two-clusters-meet', false],
     ['two-clusters-conflict', true],
   ] as const) {
-    await compare(name, { size: 2 }, async (world, transcript) => {
-      world.groups = [[0], [1]];
-      startAll(world);
+    await compare(name, { size: 2 }, async (network, transcript) => {
+      network.groups = [[0], [1]];
+      startAll(network);
       await transcript.run(20_000);
-      for (const machine of world.machines) machine.written = written;
-      world.groups = [[0, 1]];
+      for (const machine of network.machines) machine.written = written;
+      network.groups = [[0, 1]];
       transcript.note(`the network connects them; ${written ? 'both hold data' : 'neither holds data'}`);
       await transcript.run(40_000);
     });
@@ -44,10 +44,10 @@ test('two clusters without data that meet become one, and two with data report a
 });
 
 test('four machines that expect three wait until the number is corrected', () =>
-  compare('too-many-machines', { size: 4, expect: 3 }, async (world, transcript) => {
-    startAll(world);
+  compare('too-many-machines', { size: 4, expect: 3 }, async (network, transcript) => {
+    startAll(network);
     await transcript.run(30_000);
-    world.expect = 4;
+    network.expect = 4;
     transcript.note('an operator sets the expected number to 4');
     await transcript.run(30_000);
   }));

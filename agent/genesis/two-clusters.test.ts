@@ -25,7 +25,7 @@ const VOTERS = [SELF.id, SECOND.id, CUT_OFF.id];
 const observation = (genesis = HEIR, more: Partial<Observation> = {}) =>
   observationOf(SELF.id, {
     present: [CUT_OFF.id],
-    sightings: [{ genesis, carriers: [CUT_OFF.id] }],
+    geneses: [{ genesis, carriers: [CUT_OFF.id] }],
     ...more,
   });
 const own = (durable: Partial<Durable> = {}, more: Partial<OwnCluster> = {}): OwnCluster => ({
@@ -67,8 +67,8 @@ test('a declined recovered cluster stays declined after a later power cut', asyn
   });
   await founding.pass({ hasData: true, empty: false, quorum: true });
   assert.deepEqual(disk.at(-1)?.notFollowed, [HEIR.uuid]);
-  const { meeting } = await founding.pass({ hasData: true, empty: false, quorumLostMs: 0 });
-  assert.equal(meeting.kind, 'conflict');
+  const { twoClusters } = await founding.pass({ hasData: true, empty: false, quorumLostMs: 0 });
+  assert.equal(twoClusters.kind, 'conflict');
   assert.equal(keeper.now().genesis?.uuid, OURS.uuid);
 });
 
@@ -77,11 +77,11 @@ test('voters that return after a power cut wait for their quorum first', () => {
     { genesis: HEIR, carriers: [CUT_OFF.id] },
     { genesis: OURS, carriers: [SECOND.id] },
   ];
-  const back = observation(HEIR, { present: [CUT_OFF.id, SECOND.id], sightings: both });
+  const back = observation(HEIR, { present: [CUT_OFF.id, SECOND.id], geneses: both });
   assert.equal(planTwoClusters(own(), back).kind, 'conflict');
   // The second voter has gone over, or is not there.
   assert.equal(
-    planTwoClusters(own(), observation(HEIR, { present: [CUT_OFF.id], sightings: both })).kind,
+    planTwoClusters(own(), observation(HEIR, { present: [CUT_OFF.id], geneses: both })).kind,
     'leave',
   );
 });

@@ -1,8 +1,8 @@
-import type { Genesis } from '../engine/resources.ts';
+import type { Genesis } from '../records/card.ts';
 import type { Durable } from './durable.ts';
 import { mayVote } from './genesis.ts';
 import { isConfirmed, majorityOf } from './genesis-record.ts';
-import type { Observation, Sighting } from './observation.ts';
+import type { Observation, SeenGenesis } from './observation.ts';
 
 /** What a node knows of its own cluster when it meets another one. */
 export interface OwnCluster {
@@ -28,7 +28,7 @@ export type TwoClustersStep =
       readonly why: string;
       readonly ask?: string | undefined;
     }
-  | { readonly kind: 'conflict'; readonly others: readonly Sighting[] };
+  | { readonly kind: 'conflict'; readonly others: readonly SeenGenesis[] };
 
 /** A recovered cluster is followed when the old one has been without a quorum this long. */
 const FOLLOW_MS = 20_000;
@@ -42,7 +42,7 @@ const PATIENCE_MS = 15_000;
 export function planTwoClusters(own: OwnCluster, observation: Observation): TwoClustersStep {
   const { genesis } = own.durable;
   if (genesis === undefined) return { kind: 'none' };
-  const others = observation.sightings.filter(
+  const others = observation.geneses.filter(
     (sighting) =>
       sighting.genesis.uuid !== genesis.uuid && !genesis.ancestors?.includes(sighting.genesis.uuid),
   );
@@ -60,7 +60,7 @@ export function planTwoClusters(own: OwnCluster, observation: Observation): TwoC
 function reasonToLeave(
   own: OwnCluster,
   genesis: Genesis,
-  other: Sighting,
+  other: SeenGenesis,
   observation: Observation,
 ): string | undefined {
   const theirs = isConfirmed(other.genesis, other.carriers);
@@ -96,18 +96,21 @@ function reasonToLeave(
   return stays ? 'both are provisional, and the other one holds data' : undefined;
 }
 
-function isHeirOf({ uuid }: Genesis, { genesis }: Sighting): boolean {
+function isHeirOf({ uuid }: Genesis, { genesis }: SeenGenesis): boolean {
   return genesis.ancestors?.includes(uuid) ?? false;
 }
 
-function declined({ genesis: { uuid, ancestors = [] } }: Sighting, notFollowed: readonly string[]): boolean {
+function declined(
+  { genesis: { uuid, ancestors = [] } }: SeenGenesis,
+  notFollowed: readonly string[],
+): boolean {
   return [uuid, ...ancestors].some((one) => notFollowed.includes(one));
 }
 
 /** The quorum is about to come back: as many voters as it takes are here, and still of our cluster. */
 function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, observation: Observation): boolean {
   const carriers =
-    observation.sightings.find((sighting) => sighting.genesis.uuid === genesis.uuid)?.carriers ?? [];
+    observation.geneses.find((sighting) => sighting.genesis.uuid === genesis.uuid)?.carriers ?? [];
   const here = voters.filter(
     (id) => id === observation.self || (observation.present.includes(id) && carriers.includes(id)),
   );
@@ -121,7 +124,7 @@ function majorityIsHere({ voters = [] }: Durable, genesis: Genesis, observation:
 export function heirsToDecline(own: OwnCluster, observation: Observation): readonly string[] {
   const { genesis, notFollowed = [] } = own.durable;
   if (genesis === undefined || own.quorum !== true) return [];
-  return observation.sightings
+  return observation.geneses
     .filter((other) => isHeirOf(genesis, other) && !declined(other, notFollowed))
     .map((other) => other.genesis.uuid);
 }

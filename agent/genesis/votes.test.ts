@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Genesis } from '../engine/resources.ts';
+import type { Genesis } from '../records/card.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { uuidOf } from './genesis-record.ts';
 import { observationOf } from './testing/observation.ts';
@@ -60,8 +60,7 @@ test('a founder that returns to its cluster never begins it again', () => {
 });
 
 test('a majority of the expected machines confirms a genesis, this node included', () => {
-  const carriedBy = (...carriers: string[]) =>
-    observationOf('a', { sightings: [{ genesis: OURS, carriers }] });
+  const carriedBy = (...carriers: string[]) => observationOf('a', { geneses: [{ genesis: OURS, carriers }] });
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy()), undefined);
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy('a')), undefined, 'our own card');
   assert.equal(withConfirmation({ genesis: OURS }, carriedBy('b'))?.confirmed, true);

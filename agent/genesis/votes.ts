@@ -1,4 +1,4 @@
-import type { Genesis } from '../engine/resources.ts';
+import type { Genesis } from '../records/card.ts';
 import type { Durable, FoundingPromise } from './durable.ts';
 import { mayVote } from './genesis.ts';
 import { carriersOf, isConfirmed, neededFor, roundOf } from './genesis-record.ts';

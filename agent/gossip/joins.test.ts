@@ -33,7 +33,7 @@ test('we never join ourselves', () => {
   assert.deepEqual(plan({ cards }).addresses, ['[fd00::2]:7946']);
 });
 
-test('attempts continue with growing pauses, and alternate between the addresses', () => {
+test('attempts continue with backoff, and alternate between the addresses', () => {
   const cards = [knownCard('b', ['10.0.0.2', '10.0.0.3'])];
   let tries: JoinInput['tries'] = {};
   const times: number[] = [];

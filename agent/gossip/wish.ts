@@ -75,7 +75,7 @@ export function wishFor(
   return running && told !== undefined ? { ...wanted(told), warning } : warning;
 }
 
-/** Whom Serf may join, and where we are ourselves. Pure. */
+/** The nodes that Serf may join, and where we are ourselves. Pure. */
 export function joinInput(
   { id, port }: Pick<SerfSettings, 'id' | 'port'>,
   view: Pick<View, 'get'>,

@@ -4,7 +4,7 @@ import { matchesGolden } from '../../qemu/golden.ts';
 import { type Disk, parseLsblk, withLook } from '../media/disks.ts';
 import { meterLine } from '../media/progress.ts';
 import { chooseDisk } from './choose.ts';
-import { answer, begin, type Dialogue, type Scene } from './dialogue.ts';
+import { answer, begin, type Dialogue, type Situation } from './dialogue.ts';
 import { doneScreen } from './screens.ts';
 import { installSchema } from './settings.ts';
 
@@ -39,7 +39,7 @@ const DISKS = parseLsblk(
   disk.name === 'sda' ? withLook(disk, { signatures: ['gpt'], unfinished: false, unknownData: true }) : disk,
 );
 
-function sceneOf(disks: readonly Disk[], said: unknown = {}): Scene {
+function situationOf(disks: readonly Disk[], said: unknown = {}): Situation {
   const settings = installSchema.parse(said);
   const surroundings = { smallest: 7.6e9, medium: ['sdc'] };
   return {
@@ -51,14 +51,14 @@ function sceneOf(disks: readonly Disk[], said: unknown = {}): Scene {
 }
 
 /** What one would see, with what was typed. */
-function transcript(scene: Scene, ...typed: string[]): string {
-  let now: Dialogue = begin(scene);
+function transcript(situation: Situation, ...typed: string[]): string {
+  let now: Dialogue = begin(situation);
   let text = '';
   for (const line of [...typed, undefined]) {
     if ('show' in now) text += now.show.map((shown) => `${shown}\n`).join('');
     if (!('ask' in now) || line === undefined) break;
     text += `${now.ask}${line}\n`;
-    now = answer(scene, now, line);
+    now = answer(situation, now, line);
   }
   const end = now.at === 'go' ? `go ${now.disk.path}` : now.at;
   return `${text}[${end}]\n`;
@@ -67,20 +67,20 @@ function transcript(scene: Scene, ...typed: string[]): string {
 test('the console shows the disks and the chosen one, and asks', async () => {
   await matchesGolden(
     new URL('goldens/chosen.golden', import.meta.url),
-    transcript(sceneOf(DISKS), 'ja', 'yes'),
+    transcript(situationOf(DISKS), 'ja', 'yes'),
   );
 });
 
 test('without a suitable disk, the console says why, and allows a choice by typed serial', async () => {
-  const scene = sceneOf(DISKS.slice(1));
-  const shown = transcript(scene, '9', '2', '3', '1', 'yes', '', 'PHYF1234', 'PHYF1234');
+  const situation = situationOf(DISKS.slice(1));
+  const shown = transcript(situation, '9', '2', '3', '1', 'yes', '', 'PHYF1234', 'PHYF1234');
   await matchesGolden(new URL('goldens/refused.golden', import.meta.url), shown);
 });
 
 test('an unattended installation shows its choice, and asks nothing', async () => {
-  const scene = sceneOf(DISKS, { unattended: true, disk: { path: '/dev/sda' }, wipe: 'PHYF1234' });
-  await matchesGolden(new URL('goldens/unattended.golden', import.meta.url), transcript(scene));
-  assert.equal(begin(sceneOf(DISKS.slice(1), { unattended: true })).at, 'leave');
+  const situation = situationOf(DISKS, { unattended: true, disk: { path: '/dev/sda' }, wipe: 'PHYF1234' });
+  await matchesGolden(new URL('goldens/unattended.golden', import.meta.url), transcript(situation));
+  assert.equal(begin(situationOf(DISKS.slice(1), { unattended: true })).at, 'leave');
 });
 
 test('the final message lists what came from the seed, and what to do next', async () => {
@@ -101,17 +101,17 @@ test('the final message lists what came from the seed, and what to do next', asy
 });
 
 test('r looks again and q leaves, at every question', () => {
-  for (const scene of [sceneOf(DISKS), sceneOf([])]) {
-    assert.equal(answer(scene, begin(scene), 'r').at, 'rescan');
-    assert.equal(answer(scene, begin(scene), ' Quit ').at, 'leave');
+  for (const situation of [situationOf(DISKS), situationOf([])]) {
+    assert.equal(answer(situation, begin(situation), 'r').at, 'rescan');
+    assert.equal(answer(situation, begin(situation), ' Quit ').at, 'leave');
   }
 });
 
 test('the medium cannot be chosen manually, nor a disk with data but no serial', () => {
   const nameless = DISKS.map((disk) => ({ ...disk, serial: undefined }));
-  const scene = sceneOf(nameless.slice(1));
+  const situation = situationOf(nameless.slice(1));
   for (const typed of ['1', '3', 'sdc', '/dev/sdc']) {
-    assert.equal(answer(scene, begin(scene), typed).at, 'pick', typed);
+    assert.equal(answer(situation, begin(situation), typed).at, 'pick', typed);
   }
 });
 
@@ -121,7 +121,7 @@ test('no line is wider than a console, and none controls it', () => {
     model: '\x1b[2J\u0007evil'.repeat(9),
     contents: ['x y '.repeat(90)],
   }));
-  const text = transcript(sceneOf(wild, { wipe: 'all' }), '1', 'no');
+  const text = transcript(situationOf(wild, { wipe: 'all' }), '1', 'no');
   assert.ok(!/[^\x20-\x7e\n]/.test(text));
   assert.deepEqual(
     text.split('\n').filter((line) => line.length > 100),

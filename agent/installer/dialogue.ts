@@ -23,7 +23,7 @@ export type Dialogue =
   | { readonly at: 'rescan' }
   | { readonly at: 'leave' };
 
-export interface Scene {
+export interface Situation {
   readonly choice: Choice;
   readonly settings: InstallSettings;
   readonly surroundings: Surroundings;
@@ -31,24 +31,24 @@ export interface Scene {
   readonly name: string;
 }
 
-export function begin(scene: Scene): Dialogue {
-  const { choice, settings } = scene;
+export function begin(situation: Situation): Dialogue {
+  const { choice, settings } = situation;
   const disks = ['Disks of this machine:', '', ...diskScreen(choice), ''];
   const judged = choice.judged.find(({ disk }) => disk === choice.chosen);
   if (settings.unattended) {
     if (judged === undefined) return { at: 'leave' };
     return {
       at: 'go',
-      show: [...disks, ...confirmScreen(judged.disk, judged.wipes, scene.name)],
+      show: [...disks, ...confirmScreen(judged.disk, judged.wipes, situation.name)],
       disk: judged.disk,
     };
   }
-  if (judged !== undefined) return confirm(scene, judged, disks);
+  if (judged !== undefined) return confirm(situation, judged, disks);
   return pick([...disks, ...refusalScreen(choice), '']);
 }
 
 /** @param typed a line, without its break */
-export function answer(scene: Scene, now: Dialogue, typed: string): Dialogue {
+export function answer(situation: Situation, now: Dialogue, typed: string): Dialogue {
   const said = typed.trim();
   if (/^q(uit)?$/i.test(said)) return { at: 'leave' };
   if (/^r(escan)?$/i.test(said)) return { at: 'rescan' };
@@ -56,11 +56,11 @@ export function answer(scene: Scene, now: Dialogue, typed: string): Dialogue {
     if (said === now.word || (now.word !== 'yes' && isIdOf(now.disk, said)))
       return { at: 'go', show: [], disk: now.disk };
     if (said === '' || /^no?$/i.test(said))
-      return pick(['Nothing was done.', '', ...diskScreen(scene.choice), '']);
+      return pick(['Nothing was done.', '', ...diskScreen(situation.choice), '']);
     return { ...now, show: [`That is not ${now.word}.`] };
   }
   if (now.at !== 'pick') return now;
-  const { judged } = scene.choice;
+  const { judged } = situation.choice;
   const picked = judged.find(
     ({ disk }, index) =>
       said !== '' &&
@@ -69,13 +69,13 @@ export function answer(scene: Scene, now: Dialogue, typed: string): Dialogue {
   if (picked === undefined) return pick([`There is no disk ${JSON.stringify(said)}.`]);
   // Typing the serial at the console allows the wipe; all other rules still apply.
   const { serial } = picked.disk;
-  const { wipe } = scene.settings;
-  const allowed = { ...scene.settings, wipe: serial === undefined ? wipe : [wipe ?? [], serial].flat() };
-  const now2 = judge(picked.disk, allowed, scene.surroundings);
+  const { wipe } = situation.settings;
+  const allowed = { ...situation.settings, wipe: serial === undefined ? wipe : [wipe ?? [], serial].flat() };
+  const now2 = judge(picked.disk, allowed, situation.surroundings);
   if (now2.refusals.length > 0) {
     return pick([`${picked.disk.path} cannot be used:`, ...now2.refusals.map((reason) => `  - ${reason}`)]);
   }
-  return confirm(scene, now2, []);
+  return confirm(situation, now2, []);
 }
 
 function pick(show: readonly string[]): Dialogue {
@@ -83,7 +83,7 @@ function pick(show: readonly string[]): Dialogue {
 }
 
 /** Data is destroyed only for a serial that was typed; an empty disk takes a yes. */
-function confirm({ name }: Scene, { disk, wipes }: Judged, before: readonly string[]): Dialogue {
+function confirm({ name }: Situation, { disk, wipes }: Judged, before: readonly string[]): Dialogue {
   const word = wipes.length > 0 && disk.serial !== undefined ? disk.serial : 'yes';
   const what = word === 'yes' ? 'yes' : `the serial of the disk (${word})`;
   return {

@@ -12,7 +12,7 @@ import { readInstallSettings } from '../seed/offers.ts';
 import type { Asker } from '../terminal/confirm.ts';
 import { chooseDisk } from './choose.ts';
 import { assertChosenDisk } from './chosen-disk.ts';
-import { answer, begin, type Dialogue, type Scene } from './dialogue.ts';
+import { answer, begin, type Dialogue, type Situation } from './dialogue.ts';
 import { freshFileSystemId, withFreshIds } from './fresh-ids.ts';
 import { type ImageFolder, openImageFolder } from './image-folder.ts';
 import { doneScreen, refusalScreen } from './screens.ts';
@@ -101,12 +101,12 @@ async function settleDisk(
   image: ImageFolder,
 ): Promise<Disk | undefined> {
   for (;;) {
-    const scene = await look(options, settings, image);
-    let now: Dialogue = begin(scene);
+    const situation = await look(options, settings, image);
+    let now: Dialogue = begin(situation);
     while (now.at === 'pick' || now.at === 'confirm') {
       for (const line of now.show) options.say(line);
-      if (!options.asker.isInteractive()) throw noDisk(scene);
-      now = answer(scene, now, await options.asker.askLine(now.ask));
+      if (!options.asker.isInteractive()) throw noDisk(situation);
+      now = answer(situation, now, await options.asker.askLine(now.ask));
       options.signal?.throwIfAborted();
     }
     if (now.at === 'go') {
@@ -114,7 +114,7 @@ async function settleDisk(
       return now.disk;
     }
     if (now.at === 'leave') {
-      if (settings.unattended) throw noDisk(scene);
+      if (settings.unattended) throw noDisk(situation);
       return undefined;
     }
   }
@@ -124,7 +124,7 @@ async function look(
   { medium, loops }: InstallOptions,
   settings: InstallSettings,
   { name, smallestDisk }: ImageFolder,
-): Promise<Scene> {
+): Promise<Situation> {
   const listed = await listDisks(disks, { loops: loops !== undefined });
   const wanted = listed.filter((disk) => loops === undefined || loops.includes(disk.path));
   const looked = await Promise.all(
@@ -187,7 +187,7 @@ function meters({ sayProgress }: InstallOptions) {
   };
 }
 
-function noDisk({ choice }: Scene): AgentError {
+function noDisk({ choice }: Situation): AgentError {
   const reasons = choice.judged.map(
     ({ disk, refusals }) => `${disk.path}: ${refusals.join('; ') || 'empty'}`,
   );

@@ -60,7 +60,7 @@ export function observe(
 
 /**
  * Peers to probe with a datagram, so that WireGuard tries a handshake: those without one and those silent for long,
- * with growing pauses, a few at a time. Pure.
+ * with backoff, a few at a time. Pure.
  */
 export function planProbes(peers: readonly PlannedPeer[], contacts: Contacts, nowMs: number): PlannedPeer[] {
   const due = peers.filter((peer) => {

@@ -3,7 +3,7 @@ import type { NodeWorkloadState } from '../engine/resources.ts';
 import { failed, mayTry, NO_FAILURES, pauseOf, type RestartState } from '../engine/restart.ts';
 import type { UnitState } from '../engine/units.ts';
 import { AgentError } from '../errors.ts';
-import type { World } from '../roles/world.ts';
+import type { ClusterFacts } from '../roles/cluster-facts.ts';
 import { mayPlace } from '../workloads/place.ts';
 import { fits } from '../workloads/versions.ts';
 import type { NodeUnit, NodeWorkload, Obstacle } from '../workloads/workload.ts';
@@ -22,21 +22,21 @@ const UNREADABLE: Obstacle = {
  * or the right versions nothing new starts, and running programs continue. A node that leaves or was evicted stops all
  * of them. Pure.
  *
- * @param world absent without an identity or settings
+ * @param clusterFacts absent without an identity or settings
  */
 export function placeOf(
   { name, needs }: Pick<NodeWorkload, 'name' | 'needs'>,
-  world: World | undefined,
+  clusterFacts: ClusterFacts | undefined,
 ): Place {
-  if (world === undefined) return { act: 'leave', ...UNREADABLE };
-  const settings = world.workloads[name];
+  if (clusterFacts === undefined) return { act: 'leave', ...UNREADABLE };
+  const settings = clusterFacts.workloads[name];
   // The labels are known once the registry was read, the switch at once.
-  if (world.may !== true && settings.enabled) return { act: 'leave', ...world.may };
-  const placed = mayPlace(name, settings, world.labels);
+  if (clusterFacts.may !== true && settings.enabled) return { act: 'leave', ...clusterFacts.may };
+  const placed = mayPlace(name, settings, clusterFacts.labels);
   if (placed !== true) return { act: 'end', ...placed };
-  const among = isAmong({ name, ...settings }, world);
+  const among = isAmong({ name, ...settings }, clusterFacts);
   if (among !== true) return { act: 'end', ...among };
-  const fit = fits(needs, world.versions, world.voterVersions);
+  const fit = fits(needs, clusterFacts.versions, clusterFacts.voterVersions);
   if (fit === true) return { act: 'run' };
   return { act: 'leave', reason: fit, endedBy: 'install the image of the other nodes on this one' };
 }
@@ -150,7 +150,7 @@ export interface Passed extends Omit<NodeWorkloadState, 'name' | 'sinceMs'> {
   readonly conditions?: readonly FoundCondition[];
 }
 
-const TRIED_AGAIN = 'restarted automatically, with growing pauses';
+const TRIED_AGAIN = 'restarted automatically, with backoff';
 
 /**
  * How a workload is by its programs. Pure.

@@ -126,7 +126,7 @@ test('running programs continue without mesh, registry or settings; nothing new 
   assert.deepEqual(fresh.units.done, []);
 });
 
-test('a unit that exits restarts with growing pauses, and its last lines are a condition', async (t) => {
+test('a unit that exits restarts with backoff, and its last lines are a condition', async (t) => {
   const { units, said, pass } = node(t);
   await pass();
   const pauses: (number | undefined)[] = [];

@@ -8,7 +8,7 @@ import { keyInForce } from '../identity/key-uses.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
 import { createAges } from '../roles/ages.ts';
-import { worldOf } from '../roles/world.ts';
+import { clusterFactsOf } from '../roles/cluster-facts.ts';
 import type { NodeContext, NodeWorkload } from '../workloads/workload.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
 import { attentionMs, type Passed, unexpected } from './every-plan.ts';
@@ -82,7 +82,7 @@ export function createEvery(deps: EveryDeps): EveryController {
   async function passAll(view: View, signal: AbortSignal) {
     await endAllBut((name) => workloads.some((it) => it.name === name));
     const { programs } = await load();
-    const inputs = { programs, paths: deps.paths, world: worldOf(view, undefined), nowMs };
+    const inputs = { programs, paths: deps.paths, clusterFacts: clusterFactsOf(view, undefined), nowMs };
     const pass = async (workload: NodeWorkload): Promise<Passed> =>
       held === undefined
         ? passWorkload(workload, { ...inputs, context: contextNow() }, signal)

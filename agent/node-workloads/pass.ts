@@ -1,5 +1,5 @@
 import type { Paths } from '../paths.ts';
-import type { World } from '../roles/world.ts';
+import type { ClusterFacts } from '../roles/cluster-facts.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../workloads/workload.ts';
 import { type Passed, placeOf, stateFrom } from './every-plan.ts';
 import { type NodeUnits, STOP_MS } from './node-units.ts';
@@ -7,7 +7,7 @@ import { type NodeUnits, STOP_MS } from './node-units.ts';
 interface PassInputs {
   readonly programs: NodeUnits;
   readonly paths: Paths;
-  readonly world: World | undefined;
+  readonly clusterFacts: ClusterFacts | undefined;
   /** Absent while this node lacks its identity, settings or address. */
   readonly context: NodeContext | undefined;
   readonly nowMs: () => number;
@@ -21,11 +21,11 @@ const NO_ADDRESS: Obstacle = {
 /** Start, tend or end one workload on this node. */
 export async function passWorkload(
   workload: NodeWorkload,
-  { programs, paths, world, context: known, nowMs }: PassInputs,
+  { programs, paths, clusterFacts, context: known, nowMs }: PassInputs,
   signal: AbortSignal,
 ): Promise<Passed> {
   const { name } = workload;
-  const { act, ...why } = placeOf(workload, world);
+  const { act, ...why } = placeOf(workload, clusterFacts);
   if (act === 'end') {
     await endWorkload(programs, paths, workload);
     return { state: 'unwanted', ...why };

@@ -1,5 +1,5 @@
 import { unmet } from '../config/labels.ts';
-import type { World } from '../roles/world.ts';
+import type { ClusterFacts } from '../roles/cluster-facts.ts';
 import { rank } from '../workloads/rank.ts';
 import type { Obstacle } from '../workloads/workload.ts';
 
@@ -18,7 +18,7 @@ interface Spread {
  */
 export function isAmong(
   { name, nodes = 'every', where }: Spread,
-  { me, voters, alive, nodes: known }: Pick<World, 'me' | 'voters' | 'alive' | 'nodes'>,
+  { me, voters, alive, nodes: known }: Pick<ClusterFacts, 'me' | 'voters' | 'alive' | 'nodes'>,
 ): true | Obstacle {
   if (nodes === 'every') return true;
   const endedBy = `the setting workloads.${name}.nodes`;

@@ -14,9 +14,10 @@ import {
 } from '../cluster-key/rotation-records.ts';
 import { lostSince } from '../consensus/recover.ts';
 import type { Controller, View } from '../engine/controller.ts';
-import type { Genesis, KnownCard } from '../engine/resources.ts';
+import type { KnownCard } from '../engine/resources.ts';
 import { identityFromSeed } from '../identity/identity.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';
+import type { Genesis } from '../records/card.ts';
 import { KEYS } from '../records/keys.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
@@ -60,8 +61,8 @@ test('a snapshot does not restore a replaced key: this node is past its rotation
     isVoter: true,
     drives: true,
   };
-  const scene = { alive: [SELF.id], voters: [SELF.id], quorum: true };
-  for (let pass = 0; pass < 20; pass += 1) await rotationPass(etcd, hooks, self, scene);
+  const situation = { alive: [SELF.id], voters: [SELF.id], quorum: true };
+  for (let pass = 0; pass < 20; pass += 1) await rotationPass(etcd, hooks, self, situation);
   assert.deepEqual(keys.now()?.current, SECOND);
   assert.equal(keys.now()?.next, undefined);
   // Nor does the counter go back.

@@ -1,10 +1,10 @@
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
-import type { Genesis } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
 import { AgentError } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
+import type { Genesis } from '../records/card.ts';
 import { KEYS } from '../records/keys.ts';
 import { isForNewer, jsonIn } from '../records/records.ts';
 import { type Absences, absencesOf, lostForGood } from './absence.ts';

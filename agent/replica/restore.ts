@@ -17,7 +17,7 @@ export interface Begin {
 /**
  * Before the units of a new holder start: the folder holds what was committed last, and etcd says that we have it.
  *
- * The folder of this node is kept when it is at least as new: the record names our own last tenure, so nobody else has
+ * The folder of this node is kept when it is at least as new: the record names our own last hold, so nobody else has
  * started units since (each holder writes its epoch there before it starts any), and the machine has run ever since, so
  * that all that our units wrote is there, also what no disk has yet. After a reboot that is not so.
  *

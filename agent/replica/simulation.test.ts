@@ -12,13 +12,13 @@ const recordOf = (machines: Machines): CommitRecord | undefined => {
 };
 
 /** Holders one after another, in a network and on machines of this seed. */
-async function live(seed: number): Promise<{ tenures: number; restored: number }> {
+async function live(seed: number): Promise<{ holds: number; restored: number }> {
   const random = randomFrom(seed);
   const machines = createMachines(3, random);
   const { time, all } = machines;
   for (const machine of all) await machine.boot();
   let counter = 0;
-  let [tenures, restored] = [0, 0];
+  let [holds, restored] = [0, 0];
   /** Who got which fence. */
   const given = new Map<string, string>();
   const hanging = new Set<Machine>();
@@ -34,7 +34,7 @@ async function live(seed: number): Promise<{ tenures: number; restored: number }
     const up = all.filter(({ isUp }) => isUp);
     if (up.length === 0) continue;
     const machine = random.pick(up);
-    // A tenure of before that it did not notice the end of.
+    // A hold of before that it did not notice the end of.
     hanging.delete(machine);
     void machine.holder?.end();
     const fence = machines.give(machine);
@@ -50,7 +50,7 @@ async function live(seed: number): Promise<{ tenures: number; restored: number }
     await run(isLast ? 120_000 : 30_000);
     if (isLast) assert.ok(begun, `nobody can begin at the end: ${String(failure)}`);
     if (begun === undefined) continue;
-    tenures += 1;
+    holds += 1;
     checkBegin(machine, before, own, given);
     if (before !== undefined && before.at !== '') restored += 1;
     counter = await work(machine, random, run, counter);
@@ -63,7 +63,7 @@ async function live(seed: number): Promise<{ tenures: number; restored: number }
       }
     } else await end(machine, random, run);
   }
-  return { tenures, restored };
+  return { holds, restored };
 }
 
 async function mend(all: readonly Machine[]): Promise<void> {
@@ -126,16 +126,16 @@ async function end(machine: Machine, random: Random, run: (ms: number) => Promis
 
 test('no holder starts with less than the committed state, or with uncommitted changes', async (t) => {
   const seed = chanceSeed(t);
-  let [tenures, restored] = [0, 0];
+  let [holds, restored] = [0, 0];
   for (let round = 0; round < howMany(8, 500, 'more schedules of holders that are lost', 2); round += 1) {
     try {
       const lived = await live(seed + round);
-      tenures += lived.tenures;
+      holds += lived.holds;
       restored += lived.restored;
     } catch (cause) {
       throw new Error(`seed ${seed + round}`, { cause });
     }
   }
-  t.diagnostic(`${tenures} tenures, ${restored} of them with a state of before`);
+  t.diagnostic(`${holds} holds, ${restored} of them with a state of before`);
   assert.ok(restored > 25);
 });

@@ -1,8 +1,8 @@
 import * as path from 'node:path';
-import type { Genesis } from '../engine/resources.ts';
 import { createTurns } from '../engine/turns.ts';
 import { files, folders, longFiles } from '../host.ts';
 import type { Paths } from '../paths.ts';
+import type { Genesis } from '../records/card.ts';
 import { openStore, type Store } from './store.ts';
 
 type Cluster = Pick<Genesis, 'uuid' | 'ancestors'>;

@@ -25,7 +25,7 @@ const SITUATION: Situation = {
     lastTryMs: 0,
     restUntilMs: 0,
     timing: timingOf(10),
-    sighting: { key: undefined, sinceMs: 0 },
+    observation: { key: undefined, sinceMs: 0 },
   },
 };
 const OWN = { id: 'A', createRevision: '1', modRevision: '2' } as SeenKey;
@@ -33,9 +33,9 @@ const OWN = { id: 'A', createRevision: '1', modRevision: '2' } as SeenKey;
 test('every obstacle to a role has a stable reason and a way to resolve it', () => {
   for (const situation of [
     { ...SITUATION, quorum: false },
-    { ...SITUATION, sighting: undefined },
+    { ...SITUATION, observation: undefined },
     { ...SITUATION, backoffUntilMs: 30_000, lastFault: 'it broke' },
-    { ...SITUATION, sighting: { key: OWN, sinceMs: 0 } },
+    { ...SITUATION, observation: { key: OWN, sinceMs: 0 } },
     { ...SITUATION, lastTryMs: 5_000 },
     { ...SITUATION, restUntilMs: 5_000 },
   ]) {

@@ -10,6 +10,7 @@ import type { Obstacle, Role, RoleContext } from '../workloads/workload.ts';
 import { ROLES } from '../workloads/workloads.ts';
 import { createAges } from './ages.ts';
 import { createAnswers } from './answers.ts';
+import { type ClusterFacts, clusterFactsOf, RESIGNED_ENDED_BY } from './cluster-facts.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { createEffects } from './effects.ts';
 import type { Guard } from './guard.ts';
@@ -18,7 +19,6 @@ import type { ServiceAddresses } from './role-lease.ts';
 import { createRoleWatch, type RoleWatch } from './role-watch.ts';
 import type { StateKeepers } from './state-keeper.ts';
 import { followRoles } from './watch.ts';
-import { RESIGNED_ENDED_BY, type World, worldOf } from './world.ts';
 
 interface RolesDeps {
   /** Of the whole cluster, see `createClusterClient`. */
@@ -74,11 +74,11 @@ export function createRoles(deps: RolesDeps): RolesController {
 
   const keeperOf = (role: Role) => deps.states?.keeperOf(role);
 
-  const watchesFor = (world: World): readonly RoleWatch[] =>
+  const watchesFor = (clusterFacts: ClusterFacts): readonly RoleWatch[] =>
     roles.map((role) =>
       createRoleWatch({
         role,
-        world,
+        clusterFacts,
         instance,
         client,
         time,
@@ -109,17 +109,17 @@ export function createRoles(deps: RolesDeps): RolesController {
       await handover.begin();
       const { uuid } = view.get('consensus')?.genesis ?? {};
       if ((watches ?? []).every(({ roleHold }) => roleHold.state === 'idle')) heldIn = uuid;
-      const world = worldOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
+      const clusterFacts = clusterFactsOf(view, resigned ?? (heldIn === uuid ? undefined : OTHER_CLUSTER));
       const unset = unsetIn(view, roles);
       const isShown = ({ role }: RoleState) => !unset.includes(role);
-      if (world === undefined) {
+      if (clusterFacts === undefined) {
         // A node without identity or settings must not hold a role.
         for (const watch of watches ?? []) void watch.roleHold.resign('this node is no longer ready');
         return { outputs: { roles: ages(unwanted(roles).filter(isShown), clock.monotonicMs()) } };
       }
-      slack = world.slack;
-      if (world.reachable) {
-        watches ??= watchesFor(world);
+      slack = clusterFacts.slack;
+      if (clusterFacts.reachable) {
+        watches ??= watchesFor(clusterFacts);
         following ??= followRoles(
           client,
           roles.map(({ name }) => name),
@@ -129,17 +129,17 @@ export function createRoles(deps: RolesDeps): RolesController {
           log,
         );
       }
-      if (world.may === true && watches !== undefined) await handover.resume(watches, uuid);
-      const forIdle = deps.isDraining?.() ? { ...world, may: SHUTS_DOWN } : world;
+      if (clusterFacts.may === true && watches !== undefined) await handover.resume(watches, uuid);
+      const forIdle = deps.isDraining?.() ? { ...clusterFacts, may: SHUTS_DOWN } : clusterFacts;
       const results = (watches ?? []).map((watch) =>
         unset.includes(watch.role.name)
-          ? watch.decide({ ...world, may: UNSET })
-          : watch.decide(watch.roleHold.state === 'idle' ? forIdle : world),
+          ? watch.decide({ ...clusterFacts, may: UNSET })
+          : watch.decide(watch.roleHold.state === 'idle' ? forIdle : clusterFacts),
       );
       for (const [index, { name }] of roles.entries()) {
-        answer(name, world.moves[name], results[index]?.answer);
+        answer(name, clusterFacts.moves[name], results[index]?.answer);
       }
-      return outcomeOf(roles, world, results, deps.states, (states) =>
+      return outcomeOf(roles, clusterFacts, results, deps.states, (states) =>
         ages(states.filter(isShown), clock.monotonicMs()),
       );
     },
@@ -165,13 +165,13 @@ async function stopAll(deps: RolesDeps, roles: readonly Role[], time: Time): Pro
 
 function outcomeOf(
   roles: readonly Role[],
-  world: World,
+  clusterFacts: ClusterFacts,
   results: readonly ReturnType<RoleWatch['decide']>[],
   keepers: StateKeepers | undefined,
   withAges: (states: readonly RoleState[]) => Resources['roles'],
 ): Outcome {
   const states = roles.map((role, index) =>
-    stateOf(role, world, results[index]?.state, keepers?.keeperOf(role)?.state()),
+    stateOf(role, clusterFacts, results[index]?.state, keepers?.keeperOf(role)?.state()),
   );
   const kept = roles.flatMap((role) => keepers?.keeperOf(role)?.conditions() ?? []);
   const told = roles.flatMap((role, index) =>
@@ -190,12 +190,12 @@ function outcomeOf(
 /** What this node decided, with the holder from the registry or, on the holder, the state of the copies. */
 function stateOf(
   role: Role,
-  world: World,
+  clusterFacts: ClusterFacts,
   decided: RoleState | undefined,
   replica: RoleState['replica'],
 ): RoleState {
-  const holder = world.holders.find((entry) => entry.role === role.name);
-  const own = decided ?? { role: role.name, state: 'waiting', ...world.why };
+  const holder = clusterFacts.holders.find((entry) => entry.role === role.name);
+  const own = decided ?? { role: role.name, state: 'waiting', ...clusterFacts.why };
   const elsewhere = holder && { holder: holder.id, fence: holder.fence, address: holder.address };
   if (own.holder === undefined) return { ...elsewhere, ...own };
   return replica === undefined ? own : { ...own, replica };

@@ -12,11 +12,11 @@ import { createLog } from '../log.ts';
 import { createMirror } from '../registry/mirror.ts';
 import { registryOf } from '../registry/reduce.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
 import { fencedTxn } from './fence.ts';
 import { timingOf } from './lease.ts';
 import { createRoleWatch } from './role-watch.ts';
 import { followRoles } from './watch.ts';
-import type { World } from './world.ts';
 
 const QUIET = createLog({ write: () => {} });
 const IDS = ['1', '2'].map((digit) => digit.repeat(43)) as [string, string];
@@ -42,7 +42,7 @@ function candidate(t: TestContext, endpoint: string, id: string) {
   const client = createEtcdClient({ endpoints: () => [endpoint], tls: () => undefined });
   const stop = new AbortController();
   const time = { nowMs: boottime.sinceBootMs, pause: clock.pause };
-  const world = {
+  const clusterFacts = {
     me: id,
     leaseSeconds: 3,
     slack: 1,
@@ -51,8 +51,8 @@ function candidate(t: TestContext, endpoint: string, id: string) {
     why: { reason: '', endedBy: '' },
     quorum: true,
   } as const;
-  const all: World = {
-    ...world,
+  const all: ClusterFacts = {
+    ...clusterFacts,
     reachable: true,
     voters: IDS,
     alive: IDS,
@@ -68,7 +68,7 @@ function candidate(t: TestContext, endpoint: string, id: string) {
   let runs = false;
   const watch = createRoleWatch({
     role: { name: 'page', placement: 'holder', units: () => [], health: async () => true },
-    world,
+    clusterFacts,
     instance: id,
     client,
     time,

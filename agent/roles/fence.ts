@@ -5,7 +5,7 @@ import { KEYS } from '../records/keys.ts';
  * Write to etcd as the holder of a role: all of it, or nothing once another node may hold it. Every write of a role
  * uses this, since a machine that was paused does not know yet that it has lost the role.
  *
- * @param fence create revision of the role's key, from the tenure
+ * @param fence create revision of the role's key, from the hold
  * @returns `succeeded: false` when the role is no longer ours
  */
 export function fencedTxn(

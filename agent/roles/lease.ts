@@ -24,7 +24,7 @@
  * compares the mod revision of the one before, so that a beat that arrives late can never bring an older lease back.
  *
  * A virtual machine that is paused with its clocks (QMP `stop`) cannot know that time has passed. Its first
- * beat afterwards fails and ends the tenure; until then it is fenced: what it writes to etcd compares the
+ * beat afterwards fails and ends the hold; until then it is fenced: what it writes to etcd compares the
  * create revision (`fencedTxn`), and its service address has gone to the new holder in everybody's AllowedIPs.
  */
 
@@ -71,7 +71,7 @@ export function phaseOf(provenMs: number, nowMs: number, timing: LeaseTiming): P
 }
 
 /** What a candidate knows of a role's key. */
-export interface Sighting {
+export interface KeyObservation {
   /** The key as last seen; undefined when it is absent. */
   readonly key: SeenKey | undefined;
   /** When the key was first seen as it is: a beat is seen after it was sent, never before. */
@@ -88,12 +88,16 @@ export interface SeenKey {
 }
 
 /** Take note of the key as it is. A key that has not changed keeps its time. Pure. */
-export function sighted(before: Sighting | undefined, key: SeenKey | undefined, nowMs: number): Sighting {
+export function observe(
+  before: KeyObservation | undefined,
+  key: SeenKey | undefined,
+  nowMs: number,
+): KeyObservation {
   const same = before !== undefined && before.key?.modRevision === key?.modRevision;
   return same ? before : { key, sinceMs: nowMs };
 }
 
 /** From when on no node can be holding the role. Pure. */
-export function freeFromMs({ key, sinceMs }: Sighting, { leaseMs }: LeaseTiming): number {
+export function freeFromMs({ key, sinceMs }: KeyObservation, { leaseMs }: LeaseTiming): number {
   return key === undefined ? sinceMs : sinceMs + Math.max(leaseMs, key.leaseMs ?? LONGEST_LEASE_MS);
 }

@@ -1,7 +1,7 @@
 import type { RoleState } from '../engine/resources.ts';
 import type { Move } from '../registry/registry.ts';
 import type { Obstacle } from '../workloads/workload.ts';
-import { freeFromMs, type LeaseTiming, type SeenKey, type Sighting } from './lease.ts';
+import { freeFromMs, type KeyObservation, type LeaseTiming, type SeenKey } from './lease.ts';
 import type { HoldState } from './role-hold-state.ts';
 
 export interface Situation {
@@ -11,9 +11,9 @@ export interface Situation {
   /** etcd answers; without it a holder continues until its lease ends, and no other node starts. */
   readonly quorum: boolean;
   readonly roleHold: HoldState['state'];
-  readonly sighting: Sighting | undefined;
+  readonly observation: KeyObservation | undefined;
   readonly turnMs: number;
-  /** Of our tenure. */
+  /** Of our hold. */
   readonly fence?: string | undefined;
   /** An operator moves the role to a node, which has accepted or not yet. */
   readonly move?: (Pick<Move, 'to' | 'revision'> & { readonly isAccepted: boolean }) | undefined;
@@ -69,7 +69,7 @@ export function planRole(it: Situation, nowMs: number): Decision {
   if (!it.quorum) {
     return { act: 'none', state: 'waiting', ...NO_QUORUM };
   }
-  if (it.sighting === undefined) {
+  if (it.observation === undefined) {
     return { act: 'none', state: 'waiting', ...NOT_READ };
   }
   if (nowMs < it.backoffUntilMs) {
@@ -77,10 +77,10 @@ export function planRole(it: Situation, nowMs: number): Decision {
     const endedBy = `retried here in ${secondsTo(it.backoffUntilMs, nowMs)} s, unless another node takes it first`;
     return { act: 'none', state: 'failed', reason, endedBy, atMs: it.backoffUntilMs };
   }
-  const { key } = it.sighting;
+  const { key } = it.observation;
   // The node that accepted the role may have failed since.
   const turnMs = it.turnMs + (isElsewhere ? it.timing.leaseMs : 0);
-  const freeMs = freeFromMs(it.sighting, it.timing);
+  const freeMs = freeFromMs(it.observation, it.timing);
   const ownMs = it.move?.to === it.me ? freeMs : Math.max(freeMs + turnMs, it.restUntilMs);
   const fromMs = Math.max(ownMs, it.lastTryMs + TRY_APART_MS);
   if (nowMs >= fromMs) return { act: 'take', silent: key, state: 'candidate' };

@@ -1,7 +1,7 @@
 import type { SeenKey } from './lease.ts';
 import type { Pace, Terms } from './terms.ts';
 
-/** What a node knows of its tenure of one role, for `stepHold`. */
+/** What a node knows of its hold of one role, for `stepHold`. */
 export interface HoldState {
   readonly state: 'idle' | 'taking' | 'holding' | 'stopping';
   readonly terms: Terms;
@@ -25,14 +25,14 @@ export interface Held {
   readonly provenMs: number;
   /** When the next beat is due, or what it waits for: the answer to the last one, or the guard of a shorter lease. */
   readonly beat: number | 'answer' | 'guard';
-  /** The start or a check of the health is under way: the tenure does not end before it. */
+  /** The start or a check of the health is under way: the hold does not end before it. */
   readonly isBusy: boolean;
   /** Since the start succeeded. */
   readonly health?: Health | undefined;
   readonly ending?: Ending | undefined;
 }
 
-/** A tenure that goes on in the next run of the agent. */
+/** A hold that goes on in the next run of the agent. */
 export interface RunningHold extends Pick<Held, 'fence' | 'mod' | 'provenMs'> {
   readonly leaseMs: number;
 }
@@ -45,7 +45,7 @@ interface Health {
   readonly counts: boolean;
 }
 
-/** Why a tenure ends. */
+/** Why a hold ends. */
 export interface Cause {
   /** In order, because the lease ends, or because another node already holds the role. */
   readonly why: 'order' | 'late' | 'lost';
@@ -101,5 +101,5 @@ export type HoldAction =
   | { readonly kind: 'start'; readonly fence: string; readonly leaseMs: number; readonly isResumed?: true }
   | { readonly kind: 'check'; readonly limitMs: number }
   | { readonly kind: 'stop'; readonly why: Cause['why']; readonly deadlineMs: number }
-  /** Remove the key. @property cause absent for one whose tenure never began */
+  /** Remove the key. @property cause absent for one whose hold never began */
   | { readonly kind: 'release'; readonly fence: string; readonly cause?: Cause };

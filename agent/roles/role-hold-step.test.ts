@@ -6,7 +6,7 @@ import { lookAgainMs, newHold, steadyHold, stepHold } from './role-hold-step.ts'
 
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 
-/** A tenure with a lease of 10 seconds, whose effects are the test's words. */
+/** A hold with a lease of 10 seconds, whose effects are the test's words. */
 function roleHold() {
   let it = newHold({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000 });
   const at = (nowMs: number, event: HoldEvent = { kind: 'time' }) => {

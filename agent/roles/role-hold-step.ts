@@ -30,7 +30,7 @@ export function mayAct({ held, terms }: HoldState, nowMs: number): boolean {
   return held !== undefined && phaseOf(held.provenMs, nowMs, terms.timing) === 'held';
 }
 
-/** One node's tenure of one role: take note of what happened, then do what is due. `lease.ts` has the rules. Pure. */
+/** One node's hold of one role: take note of what happened, then do what is due. `lease.ts` has the rules. Pure. */
 export function stepHold(before: HoldState, event: HoldEvent, nowMs: number): Step {
   let [it, ...actions] = isHolding(before) ? asHolder(before, event, nowMs) : asOther(before, event, nowMs);
   for (const duty of [watchLease, sendBeat, checkHealth, leave]) {
@@ -92,7 +92,7 @@ function begin(it: HoldState, fence: string, sentMs: number, nowMs: number): Ste
   return [next, { kind: 'prove', fence, endsMs }, { kind: 'start', fence, leaseMs: timing.leaseMs }];
 }
 
-/** The lease is that of the last beat before the restart. One that is over ends like any late tenure. */
+/** The lease is that of the last beat before the restart. One that is over ends like any late hold. */
 function resume(it: HoldState, { fence, mod, provenMs, leaseMs }: RunningHold, nowMs: number): Step {
   const timing = timingOf(leaseMs / 1000);
   const terms = { ...newTerms({ timing, slack: it.terms.slack }), wanted: it.terms.wanted };
@@ -174,7 +174,7 @@ function noteHealth(it: Holding, health: true | string, nowMs: number): Step {
   return finish(next, { why: 'order', reason: health, end: 'fault' }, nowMs);
 }
 
-/** The only way out of `holding`. A more urgent cause than that of the stop under way shortens it. */
+/** The only exit from `holding`. A more urgent cause than that of the stop under way shortens it. */
 function finish(it: Holding, cause: Cause, nowMs: number): Step {
   const { ending, provenMs, health } = it.held;
   const { why } = cause;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EtcdError } from '../etcd/types.ts';
 import { randomFrom } from '../testing/random.ts';
 import { compareVersions, fits } from '../workloads/versions.ts';
-import { freeFromMs, phaseOf, sighted, timingOf } from './lease.ts';
+import { freeFromMs, observe, phaseOf, timingOf } from './lease.ts';
 import { planRole, type Situation } from './plan.ts';
 import { createRoleHold } from './role-hold.ts';
 import { createFakeEtcd } from './testing/fake-etcd.ts';
@@ -44,13 +44,13 @@ test('the lease counts from before the beat was sent, and a clock that goes back
 });
 
 test('a key is silent since it was first seen unchanged, for the longer of two leases', () => {
-  const first = sighted(undefined, KEY, 100);
+  const first = observe(undefined, KEY, 100);
   assert.equal(freeFromMs(first, TIMING), 10_100);
-  assert.equal(freeFromMs(sighted(first, KEY, 5_000), TIMING), 10_100);
-  assert.equal(freeFromMs(sighted(first, { ...KEY, modRevision: '6' }, 5_000), TIMING), 15_000);
-  assert.equal(freeFromMs(sighted(undefined, { ...KEY, leaseMs: 20_000 }, 0), TIMING), 20_000);
-  assert.equal(freeFromMs(sighted(undefined, { ...KEY, leaseMs: undefined }, 0), TIMING), 60_000);
-  assert.equal(freeFromMs(sighted(first, undefined, 200), TIMING), 200);
+  assert.equal(freeFromMs(observe(first, KEY, 5_000), TIMING), 10_100);
+  assert.equal(freeFromMs(observe(first, { ...KEY, modRevision: '6' }, 5_000), TIMING), 15_000);
+  assert.equal(freeFromMs(observe(undefined, { ...KEY, leaseMs: 20_000 }, 0), TIMING), 20_000);
+  assert.equal(freeFromMs(observe(undefined, { ...KEY, leaseMs: undefined }, 0), TIMING), 60_000);
+  assert.equal(freeFromMs(observe(first, undefined, 200), TIMING), 200);
 });
 
 test('a released role is held elsewhere within a second of its stop', async () => {
@@ -178,7 +178,7 @@ const SITUATION: Situation = {
   may: true,
   quorum: true,
   roleHold: 'idle',
-  sighting: { key: undefined, sinceMs: 0 },
+  observation: { key: undefined, sinceMs: 0 },
   turnMs: 0,
   backoffUntilMs: 0,
   lastFault: undefined,
@@ -206,7 +206,7 @@ test('a holder waits until the target of a move accepts, and no other node takes
     'the other did not take it',
   );
   assert.equal(move('A', true, { roleHold: 'holding' }).act, 'none', 'it is here already');
-  const free = { sighting: { key: undefined, sinceMs: 900 } };
+  const free = { observation: { key: undefined, sinceMs: 900 } };
   assert.equal(move('A', true, free).act, 'take', 'at once, whatever its turn');
   const other = move('B', true, free);
   assert.deepEqual(
@@ -216,7 +216,7 @@ test('a holder waits until the target of a move accepts, and no other node takes
   );
   assert.match(other.reason ?? '', /an operator is moving it/);
   assert.equal(move('B', false, free).atMs, 1_200, 'a wish that nobody accepted holds nobody back');
-  const held = { sighting: { key: KEY, sinceMs: 900 } };
+  const held = { observation: { key: KEY, sinceMs: 900 } };
   assert.equal(move('A', true, held).act, 'none', 'a lease is a lease');
 });
 
@@ -226,9 +226,9 @@ test('without a quorum, a holder continues until its lease ends, and no node sta
 });
 
 test('a silent holder is replaced by its last revision, after the lease and a turn', () => {
-  const sighting = { key: KEY, sinceMs: 1_000 };
-  assert.equal(planRole({ ...SITUATION, sighting, turnMs: 150 }, 11_149).act, 'none');
-  const decision = planRole({ ...SITUATION, sighting, turnMs: 150 }, 11_150);
+  const observation = { key: KEY, sinceMs: 1_000 };
+  assert.equal(planRole({ ...SITUATION, observation, turnMs: 150 }, 11_149).act, 'none');
+  const decision = planRole({ ...SITUATION, observation, turnMs: 150 }, 11_150);
   assert.deepEqual([decision.act, decision.silent], ['take', KEY]);
 });
 

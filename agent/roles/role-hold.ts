@@ -33,7 +33,7 @@ interface HoldDeps extends RoleKeyDeps, Limits {
   readonly pace: Pace;
   readonly effects: Effects;
   readonly changed: () => void;
-  /** A tenure ended for this reason. */
+  /** A hold ended for this reason. */
   readonly ended: (reason: string, how: Cause['end']) => void;
 }
 
@@ -51,7 +51,7 @@ export interface RoleHold {
   /** Leave the role running for the next run of the agent. @returns undefined when it cannot be: resign then */
   handOver(): Promise<HandedOver | undefined>;
   resume(roleHold: HandedOver): void;
-  /** The key as a watch shows it: a later holder's ends this tenure at once, this node's own leftover is removed. */
+  /** The key as a watch shows it: a later holder's ends this hold at once, this node's own leftover is removed. */
   witness(key: SeenKey | undefined): void;
 }
 
@@ -60,7 +60,7 @@ const RESTART_LEASE_MS = 30_000;
 /** For each of its two steps. What is left of the agent's stop must do for giving the role back. */
 const HAND_OVER_MS = 2_500;
 
-/** One node's tenure of one role: it runs independently of the agent's loops, and `stepHold` decides. */
+/** One node's hold of one role: it runs independently of the agent's loops, and `stepHold` decides. */
 export function createRoleHold(deps: HoldDeps): RoleHold {
   const { time } = deps;
   let it = newHold(deps.pace, deps);
@@ -83,7 +83,7 @@ export function createRoleHold(deps: HoldDeps): RoleHold {
   const follow = async (action: HoldAction): Promise<void> => {
     const fence = it.held?.fence;
     const event = await carryOut(action);
-    // What comes after the end of a tenure says nothing about the next one.
+    // What comes after the end of a hold says nothing about the next one.
     if (event !== undefined && it.held?.fence === fence) happen(event);
   };
 

@@ -28,7 +28,7 @@ export interface RoleKey {
    * @param mod revision of the last write that is known
    */
   beat(fence: string, mod: string): Promise<BeatAnswer>;
-  /** ISO 8601: when the tenure began. */
+  /** ISO 8601: when the hold began. */
   since: string;
   remove(fence: string): Promise<unknown>;
   /** Whether this run of the agent created it. */

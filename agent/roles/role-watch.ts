@@ -9,21 +9,21 @@ import type { Move } from '../registry/registry.ts';
 import { mayPlace } from '../workloads/place.ts';
 import { fits } from '../workloads/versions.ts';
 import type { Obstacle, Role } from '../workloads/workload.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
-import { type LeaseTiming, type SeenKey, type Sighting, sighted, timingOf } from './lease.ts';
+import { type KeyObservation, type LeaseTiming, observe, type SeenKey, timingOf } from './lease.ts';
 import { type Decision, planRole } from './plan.ts';
 import { createRoleHold, type Effects, type RoleHold } from './role-hold.ts';
 import type { Pace } from './terms.ts';
 import { apartMs, turnMs } from './turn.ts';
 import { readRole } from './watch.ts';
-import type { World } from './world.ts';
 
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
 
 interface RoleWatchDeps {
   readonly role: Role;
-  readonly world: Pick<World, 'me' | 'leaseSeconds' | 'slack' | 'range'>;
+  readonly clusterFacts: Pick<ClusterFacts, 'me' | 'leaseSeconds' | 'slack' | 'range'>;
   readonly instance: string;
   readonly client: Pick<EtcdClient, 'txn' | 'range'>;
   readonly time: Time;
@@ -42,20 +42,20 @@ interface RoleOutcome {
   readonly againMs: number;
 }
 
-/** One role as one node sees it: what it knows of the key, its own tenure, its faults. */
+/** One role as one node sees it: what it knows of the key, its own hold, its faults. */
 export interface RoleWatch {
   readonly role: Role;
   readonly roleHold: RoleHold;
   see(key: SeenKey | undefined): void;
-  decide(world: World): RoleOutcome;
+  decide(clusterFacts: ClusterFacts): RoleOutcome;
 }
 
 export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
-  const { role, world, instance, client, time, log, effects, changed } = deps;
-  let { timing } = paceOf(world, deps.timing);
+  const { role, clusterFacts, instance, client, time, log, effects, changed } = deps;
+  let { timing } = paceOf(clusterFacts, deps.timing);
   const address =
-    role.serviceAddress === undefined ? undefined : serviceAddress(world.range, role.serviceAddress);
-  let sighting: Sighting | undefined;
+    role.serviceAddress === undefined ? undefined : serviceAddress(clusterFacts.range, role.serviceAddress);
+  let observation: KeyObservation | undefined;
   let former: string | undefined;
   let faults = NO_FAILURES;
   let backoffUntilMs = Number.NEGATIVE_INFINITY;
@@ -67,9 +67,9 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     role: role.name,
     client,
     time,
-    pace: paceOf(world, deps.timing),
+    pace: paceOf(clusterFacts, deps.timing),
     effects: effects(address),
-    holder: { id: world.me, ...(address === undefined ? {} : { address }) },
+    holder: { id: clusterFacts.me, ...(address === undefined ? {} : { address }) },
     instance,
     isoNow: () => clock.wallClock().toISOString(),
     startMs: role.startMs ?? 15_000,
@@ -87,8 +87,8 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   });
 
   const see = (key: SeenKey | undefined) => {
-    const isNews = roleHold.state !== 'idle' || !isBeat(sighting?.key, key);
-    sighting = sighted(sighting, key, time.nowMs());
+    const isNews = roleHold.state !== 'idle' || !isBeat(observation?.key, key);
+    observation = observe(observation, key, time.nowMs());
     former = key?.id ?? former;
     roleHold.witness(key);
     if (isNews) changed();
@@ -122,7 +122,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
           may,
           quorum: now.quorum,
           roleHold: roleHold.state,
-          sighting,
+          observation,
           fence: roleHold.fence,
           move: move && { to: move.to, revision: move.revision, isAccepted: move.answer === 'ready' },
           turnMs: delayMs(role, now, former),
@@ -147,7 +147,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
 }
 
 function paceOf(
-  { leaseSeconds, slack }: Pick<World, 'leaseSeconds' | 'slack'>,
+  { leaseSeconds, slack }: Pick<ClusterFacts, 'leaseSeconds' | 'slack'>,
   timing = timingOf(leaseSeconds),
 ): Pace {
   return { timing, slack };
@@ -175,25 +175,25 @@ function stateOf(
 }
 
 /** How long this node leaves a free role to better candidates. */
-function delayMs({ name }: Role, world: World, former: string | undefined): number {
-  const { me, voters, alive, workloads, holders } = world;
+function delayMs({ name }: Role, clusterFacts: ClusterFacts, former: string | undefined): number {
+  const { me, voters, alive, workloads, holders } = clusterFacts;
   return turnMs({ role: name, me, voters, alive, former }) + apartMs(me, apartOf(workloads[name]), holders);
 }
 
-function apartOf(settings: World['workloads'][Role['name']]): readonly string[] {
+function apartOf(settings: ClusterFacts['workloads'][Role['name']]): readonly string[] {
   return 'apart' in settings ? settings.apart : [];
 }
 
 /** @param isIdle whoever has the role keeps it while what it requires starts again */
-function mayRun(role: Role, world: World, isIdle: boolean): true | Obstacle {
-  if (world.may !== true) return world.may;
-  if (isIdle && role.requires !== undefined && !world.running.includes(role.requires)) {
+function mayRun(role: Role, clusterFacts: ClusterFacts, isIdle: boolean): true | Obstacle {
+  if (clusterFacts.may !== true) return clusterFacts.may;
+  if (isIdle && role.requires !== undefined && !clusterFacts.running.includes(role.requires)) {
     const endedBy = `node-agent status says what ${role.requires} waits for`;
     return { reason: `it needs ${role.requires}, which does not run here yet`, endedBy };
   }
-  const placed = mayPlace(role.name, world.workloads[role.name], world.labels);
+  const placed = mayPlace(role.name, clusterFacts.workloads[role.name], clusterFacts.labels);
   if (placed !== true) return placed;
-  const fit = fits(role.needs, world.versions, world.voterVersions);
+  const fit = fits(role.needs, clusterFacts.versions, clusterFacts.voterVersions);
   if (fit === true) return true;
   return { reason: fit, endedBy: 'install the image of the other nodes on this one' };
 }

@@ -15,7 +15,7 @@ export interface Terms extends Pace {
   readonly promisedMs: number;
 }
 
-/** A tenure begins: the wanted lease applies at once, since no candidate knows another one. Pure. */
+/** A hold begins: the wanted lease applies at once, since no candidate knows another one. Pure. */
 export function newTerms({ timing, slack }: Pace): Terms {
   const promisedMs = Number.NEGATIVE_INFINITY;
   return { timing, slack, wanted: timing, toldMs: timing.leaseMs, promisedMs };

@@ -1,5 +1,6 @@
 import type { ClusterSnapshot } from '../api/view.ts';
-import type { Card, Member } from '../engine/resources.ts';
+import type { Member } from '../engine/resources.ts';
+import type { Card } from '../records/card.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 
 /** Ids of a made-up cluster, in base58. */

@@ -1,4 +1,4 @@
-import type { Card } from '../engine/resources.ts';
+import type { Card } from '../records/card.ts';
 
 export interface VersionNeeds {
   /** The image that most voters run. */

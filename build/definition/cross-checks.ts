@@ -1,4 +1,5 @@
 import { portConflicts } from '../../agent/config/ports.ts';
+import { PORTS, RANGES } from '../../agent/workloads/k3s/config.ts';
 import { overlap, parseNetwork } from '../../settings/ipv4.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
 import { k3sMistakes } from './k3s.ts';
@@ -26,14 +27,13 @@ export function crossChecks(document: unknown): Mistake[] {
 
 const TAKEN_PORTS: readonly (readonly [number, string])[] = [
   [22, 'SSH'],
-  [2379, "k3s's own etcd"],
-  [2380, "k3s's own etcd"],
-  [6443, 'the Kubernetes API'],
+  ...PORTS.etcd.split('-').map((port) => [Number(port), "k3s's own etcd"] as const),
+  [PORTS.api, 'the Kubernetes API'],
 ];
 
 const TAKEN_RANGES = [
-  { range: '10.43.0.0/16', of: 'the services of Kubernetes' },
-  { range: '10.44.0.0/16', of: 'the pods of Kubernetes' },
+  { range: RANGES.services, of: 'the services of Kubernetes' },
+  { range: RANGES.pods, of: 'the pods of Kubernetes' },
 ] as const;
 
 /** Ports of one node, and those of what comes later. What else a node would refuse, the schema says. */

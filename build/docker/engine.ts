@@ -2,7 +2,7 @@
 import { OperatorError } from '../errors.ts';
 import { pasteable, type RunOptions, type RunResult, run, tryRun, which } from '../host.ts';
 
-/** Variables of the operator's that say which engine to speak to. */
+/** Variables of the operator's that say which engine to use. */
 const PASSED_ON = [
   'DOCKER_HOST',
   'DOCKER_CONTEXT',

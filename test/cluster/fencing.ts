@@ -15,7 +15,7 @@ import {
 import { eventually } from './waits.ts';
 
 interface FencingReport {
-  readonly tenures: readonly RoleHold[];
+  readonly holds: readonly RoleHold[];
   /** By the page itself: listening or answering. */
   readonly handOvers: readonly HandOver[];
   readonly largestGapMs: number;
@@ -64,14 +64,14 @@ export async function watchFencing(machines: readonly Machine[]): Promise<Fencin
       );
       const of = (signs: string) =>
         journals.flatMap(({ machine, text }) => roleHoldsIn(machine, text, signs));
-      const tenures = of('alp').toSorted((a, b) => a.fromMs - b.fromMs);
-      const shown = tenures.map(
+      const holds = of('alp').toSorted((a, b) => a.fromMs - b.fromMs);
+      const shown = holds.map(
         ({ machine, fromMs, toMs }) => `${machine} ${fromMs.toFixed(0)}-${toMs.toFixed(0)}`,
       );
-      assert.ok(tenures.length > 0, 'nobody was seen with the role');
-      assert.deepEqual(overlapsIn(tenures), [], `two holders at one instant: ${shown.join(', ')}`);
+      assert.ok(holds.length > 0, 'nobody was seen with the role');
+      assert.deepEqual(overlapsIn(holds), [], `two holders at one instant: ${shown.join(', ')}`);
       return {
-        tenures,
+        holds,
         handOvers: handOversIn(of('lp')),
         largestGapMs: Math.max(...journals.map(({ text }) => largestGapMs(text))),
       };

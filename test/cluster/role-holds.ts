@@ -24,31 +24,31 @@ const BLIND_MS = 500;
  * @param journal lines `NS GAP STATE`
  */
 export function roleHoldsIn(machine: string, journal: string, signs: string): RoleHold[] {
-  const tenures: RoleHold[] = [];
+  const holds: RoleHold[] = [];
   let current: { fromMs: number; toMs: number } | undefined;
   const end = () => {
-    if (current !== undefined) tenures.push({ machine, ...current });
+    if (current !== undefined) holds.push({ machine, ...current });
     current = undefined;
   };
   for (const line of journal.split('\n')) {
     const [at, , state] = line.split(' ');
     if (at === undefined || state === undefined) continue;
     const ms = Number(BigInt(at) / 1000n) / 1000;
-    const holds = [...signs].some((sign) => state.includes(sign));
+    const isHolding = [...signs].some((sign) => state.includes(sign));
     // An answer says nothing against the other signs.
-    if (!holds && state === 'p') continue;
+    if (!isHolding && state === 'p') continue;
     if (current !== undefined && ms - current.toMs > BLIND_MS) end();
-    if (!holds) end();
+    if (!isHolding) end();
     else if (current === undefined) current = { fromMs: ms, toMs: ms };
     else current.toMs = Math.max(current.toMs, ms);
   }
   end();
-  return tenures;
+  return holds;
 }
 
 /** Each pair of machines that held the role at one instant. */
-export function overlapsIn(tenures: readonly RoleHold[]): string[] {
-  const ordered = tenures.toSorted((a, b) => a.fromMs - b.fromMs);
+export function overlapsIn(holds: readonly RoleHold[]): string[] {
+  const ordered = holds.toSorted((a, b) => a.fromMs - b.fromMs);
   return ordered.flatMap((first, index) =>
     ordered
       .slice(index + 1)
@@ -60,8 +60,8 @@ export function overlapsIn(tenures: readonly RoleHold[]): string[] {
   );
 }
 
-export function handOversIn(tenures: readonly RoleHold[]): HandOver[] {
-  const ordered = tenures.toSorted((a, b) => a.fromMs - b.fromMs);
+export function handOversIn(holds: readonly RoleHold[]): HandOver[] {
+  const ordered = holds.toSorted((a, b) => a.fromMs - b.fromMs);
   return ordered.slice(1).flatMap((next, index) => {
     const last = ordered[index] as RoleHold;
     if (last.machine === next.machine) return [];

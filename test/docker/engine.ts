@@ -24,7 +24,7 @@ export async function testEngine(): Promise<TestEngine> {
   const env = { DOCKER_HOST: `unix://${at('docker.sock')}` };
   const log: string[] = [];
   const { PATH = '' } = process.env;
-  // In a network of its own: the nodes only speak to each other, and what this machine's firewall forwards is not asked.
+  // In a network of its own: the nodes only reach each other, and this machine's firewall does not apply.
   const daemon = spawn(
     'setpriv',
     [

@@ -176,7 +176,9 @@ test('machines with a plain Debian become a cluster, and removal restores them',
 
   await t.test('a removal keeps volumes of pods, and packages that the operator has installed', async () => {
     const data = '/var/lib/rancher/k3s';
-    await two.sh(`mkdir -p ${data}/storage && echo mine >${data}/storage/file && touch ${data}/clusteros-membership`);
+    await two.sh(
+      `mkdir -p ${data}/storage && echo mine >${data}/storage/file && touch ${data}/clusteros-membership`,
+    );
     await two.sh(ORPHAN);
     const { of, stdout } = await rollout('remove', '--only', 'two');
     assert.equal(of.two?.removed, true, stdout);

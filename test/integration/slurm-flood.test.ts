@@ -28,8 +28,8 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
   const { machines } = cluster;
   await told(t, cluster, async () => {
     const holder = await holderOf(machines, ROLE);
-    const tenure = async () => roleIn(await holder.agentStatus(), ROLE);
-    const before = await tenure();
+    const roleNow = async () => roleIn(await holder.agentStatus(), ROLE);
+    const before = await roleNow();
     const other = machines.find((machine) => machine !== holder);
     assert.ok(other);
 
@@ -49,7 +49,7 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
       const askedMs = clock.monotonicMs();
       await eventually('the queue answers', () => queueOn(other), SOON);
       const answerMs = clock.monotonicMs() - askedMs;
-      const lagSeconds = (await tenure())?.replica?.lagSeconds ?? 0;
+      const lagSeconds = (await roleNow())?.replica?.lagSeconds ?? 0;
       const [slurmctldMb, agentMb] = [
         await memoryOf('slurmctld', holder),
         await memoryOf('node-agent', holder),
@@ -64,7 +64,7 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
       `${accepted.length} jobs accepted in ${seconds.toFixed(0)} s; at most: squeue ${most('answerMs').toFixed(0)} ms, ` +
         `slurmctld ${most('slurmctldMb').toFixed(0)} MB, agent ${most('agentMb').toFixed(0)} MB, ` +
         `copies ${most('lagSeconds').toFixed(1)} s behind; ${bursts.flatMap(({ refusals }) => refusals).length} lines ` +
-        `of refusals; the controller ${(await tenure())?.since === before?.since ? 'stayed' : 'moved'}`,
+        `of refusals; the controller ${(await roleNow())?.since === before?.since ? 'stayed' : 'moved'}`,
     );
     assert.equal(accepted.length, machines.length * LOOPS * JOBS);
     assert.ok(most('slurmctldMb') < MEMORY_MB);

@@ -1,7 +1,7 @@
-import type { Card } from '../../engine/resources.ts';
 import type { PskRequest } from '../../host/peer-tls.ts';
 import type { Identity } from '../../identity/identity.ts';
 import type { Log } from '../../log.ts';
+import type { Card } from '../../records/card.ts';
 import type { SignedCard } from '../../records/signed-card.ts';
 import type { Standing } from '../clones.ts';
 import type { DiscoveryKey } from '../cluster-keys.ts';

@@ -1,8 +1,8 @@
 import type { TestContext } from 'node:test';
-import type { Card } from '../../engine/resources.ts';
 import { type Identity, identityFromSeed } from '../../identity/identity.ts';
 import { wireguardKeys } from '../../identity/keys.ts';
 import { createLog } from '../../log.ts';
+import type { Card } from '../../records/card.ts';
 import type { SignedCard } from '../../records/signed-card.ts';
 import { cardHash, makeCard } from '../card.ts';
 import { createPeerChannel } from '../channel/channel.ts';
@@ -35,7 +35,7 @@ export function cardOf(identity: Identity, changes: Partial<Card> = {}): Card {
     addresses: ['192.168.1.5', 'fd00::5'],
     ports: { gossip: 7946, peer: 7947, mesh: 51820, raft: 7373, etcd: 7374 },
     versions: { agent: '0.1.0', image: 'unknown', serf: '0.9.4', etcd: '3.4.23' },
-    genesis: { uuid: 'a-b-c', founder: identity.id, signature: 'x' },
+    genesis: { uuid: '0f8fad5b-d9cb-469f-a165-70867728950e', founder: identity.id, signature: 'x' },
     ...changes,
   };
 }

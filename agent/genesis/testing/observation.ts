@@ -4,7 +4,7 @@ import type { Observation } from '../observation.ts';
 export function observationOf(self: string, more: Partial<Observation> = {}): Observation {
   return {
     ...{ self, nowMs: 100_000, startedMs: 0, expect: 3, bootstrap: false, joins: false },
-    ...{ present: [], known: [], lastSeenMs: new Map(), sightings: [] },
+    ...{ present: [], known: [], lastSeenMs: new Map(), geneses: [] },
     ...more,
   };
 }

@@ -1,8 +1,8 @@
 import { mayBegin } from '../../consensus/joining.ts';
-import type { Genesis } from '../../engine/resources.ts';
 import { AgentError } from '../../errors.ts';
 import { identityFromSeed } from '../../identity/identity.ts';
 import { createLog } from '../../log.ts';
+import type { Genesis } from '../../records/card.ts';
 import type { Random } from '../../testing/random.ts';
 import { createKeeper, type Durable, type Keeper } from '../durable.ts';
 import { createFounding, type Founding, type FoundingView } from '../founding.ts';
@@ -123,7 +123,7 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
     };
     return machine;
   });
-  const world: SimulatedNetwork = {
+  const network: SimulatedNetwork = {
     machines,
     groups: [machines.map((_, index) => index)],
     loss: 0,
@@ -157,7 +157,7 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
 
   function reaches(from: string, to: string): boolean {
     const index = (id: string) => machines.findIndex((machine) => machine.id === id);
-    return world.groups.some((group) => group.includes(index(from)) && group.includes(index(to)));
+    return network.groups.some((group) => group.includes(index(from)) && group.includes(index(to)));
   }
 
   /** A write that a crash may interrupt: it is then on the disk, or not. */
@@ -183,12 +183,13 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
       later(CALL_MS, () => runs.get(machine.id) === run && reject(noAnswer(to)));
       later(travel(), () => {
         const other = runs.get(to);
-        if (other === undefined || !reaches(machine.id, to) || random.chance(world.loss)) return;
+        if (other === undefined || !reaches(machine.id, to) || random.chance(network.loss)) return;
         other.heardMs.set(machine.id, nowMs);
         void other.founding.answer(kind, machine.id, JSON.parse(text)).then((answer) => {
           const back = JSON.stringify(answer);
           later(travel(), () => {
-            if (runs.get(machine.id) !== run || !reaches(to, machine.id) || random.chance(world.loss)) return;
+            if (runs.get(machine.id) !== run || !reaches(to, machine.id) || random.chance(network.loss))
+              return;
             resolve(JSON.parse(back));
           });
         });
@@ -215,7 +216,7 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
     for (const other of machines) {
       const theirs = runs.get(other.id);
       if (theirs === undefined || other === machine || !reaches(machine.id, other.id)) continue;
-      if (random.chance(world.loss)) continue;
+      if (random.chance(network.loss)) continue;
       const told = new Map([...run.cards, [machine.id, own]]);
       const arrive = () => {
         const before = theirs.heardMs.get(machine.id);
@@ -244,7 +245,7 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
       self: machine.id,
       nowMs,
       startedMs: run.startedMs,
-      expect: world.expect,
+      expect: network.expect,
       bootstrap: false,
       joins,
       present: [...run.heardMs].filter(([, at]) => nowMs - at <= PRESENT_MS).map(([id]) => id),
@@ -252,11 +253,11 @@ export function simulateNetwork(options: NetworkOptions): SimulatedNetwork {
       newestContactMs: run.newestMs,
       known: [...run.cards.keys()],
       knownGrewMs: run.grewMs,
-      sightings: [...byUuid.values()],
+      geneses: [...byUuid.values()],
     };
   }
 
-  return world;
+  return network;
 }
 
 function noAnswer(id: string): AgentError {

@@ -14,17 +14,17 @@ export interface Transcript {
 const LOOK_MS = 10;
 
 /** Machines are called n1, n2 and so on in the order of their ids; clusters A, B in the order of their founding. */
-export function transcribe(world: SimulatedNetwork): Transcript {
+export function transcribe(network: SimulatedNetwork): Transcript {
   const lines: string[] = [];
   const clusters: string[] = [];
   const before = new Map<Machine, { disk: Durable; waits: string | undefined }>();
-  const nameOf = (id: string) => `n${world.machines.findIndex((machine) => machine.id === id) + 1}`;
+  const nameOf = (id: string) => `n${network.machines.findIndex((machine) => machine.id === id) + 1}`;
   const letterOf = (uuid: string) => {
     if (!clusters.includes(uuid)) clusters.push(uuid);
     return String.fromCharCode(0x41 + clusters.indexOf(uuid));
   };
   const write = (who: string, what: string) =>
-    lines.push(`${(world.nowMs() / 1000).toFixed(2).padStart(7)} s  ${who}  ${what}`);
+    lines.push(`${(network.nowMs() / 1000).toFixed(2).padStart(7)} s  ${who}  ${what}`);
 
   function look(machine: Machine): void {
     const { disk, view } = machine;
@@ -44,7 +44,7 @@ export function transcribe(world: SimulatedNetwork): Transcript {
     }
     if (genesis !== undefined && confirmed && !(old.confirmed && genesis.uuid === old.genesis?.uuid))
       say(`holds cluster ${letterOf(genesis.uuid)} for confirmed`);
-    const conflicts = view?.meeting.kind === 'conflict' ? view.meeting.others : [];
+    const conflicts = view?.twoClusters.kind === 'conflict' ? view.twoClusters.others : [];
     const rivals = conflicts.map((other) => letterOf(other.genesis.uuid)).join(', ');
     const waits = rivals ? `reports a conflict with cluster ${rivals}` : view && reasonOf(view.step, nameOf);
     if (waits !== undefined && waits !== waited) say(waits);
@@ -53,9 +53,9 @@ export function transcribe(world: SimulatedNetwork): Transcript {
 
   return {
     async run(ms) {
-      for (const end = world.nowMs() + ms; world.nowMs() < end; ) {
-        await world.run(LOOK_MS);
-        for (const machine of world.machines) look(machine);
+      for (const end = network.nowMs() + ms; network.nowMs() < end; ) {
+        await network.run(LOOK_MS);
+        for (const machine of network.machines) look(machine);
       }
     },
     note: (what) => write('--', what),

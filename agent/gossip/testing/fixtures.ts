@@ -1,4 +1,5 @@
-import type { Card, Contact, KnownCard, Link, Member } from '../../engine/resources.ts';
+import type { Contact, KnownCard, Link, Member } from '../../engine/resources.ts';
+import type { Card } from '../../records/card.ts';
 
 export function link(name: string, index: number, ...addresses: string[]): Link {
   return {

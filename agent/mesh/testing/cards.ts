@@ -1,4 +1,5 @@
-import type { Card, KnownCard, Link, Member } from '../../engine/resources.ts';
+import type { KnownCard, Link, Member } from '../../engine/resources.ts';
+import type { Card } from '../../records/card.ts';
 
 /** A verified card as others would show it; signatures play no part in the mesh. */
 export function knownCard(id: string, over: Partial<Card> = {}, address?: string): KnownCard {

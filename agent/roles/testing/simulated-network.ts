@@ -2,15 +2,15 @@ import { DEFAULT_SETTINGS } from '../../config/settings.ts';
 import { createLog } from '../../log.ts';
 import { KEYS } from '../../records/keys.ts';
 import type { Role } from '../../workloads/workload.ts';
+import type { ClusterFacts } from '../cluster-facts.ts';
 import type { LeaseTiming } from '../lease.ts';
 import type { Effects } from '../role-hold.ts';
 import { createRoleWatch, type RoleWatch } from '../role-watch.ts';
 import { followRoles } from '../watch.ts';
-import type { World } from '../world.ts';
 import { createFakeEtcd, type FakeEtcd, type Path } from './fake-etcd.ts';
 import { createVirtualTime, type Host, newHost, type VirtualTime } from './virtual-time.ts';
 
-/** Candidates for one role around one etcd, in virtual time, with the real watches and tenures. */
+/** Candidates for one role around one etcd, in virtual time, with the real watches and holds. */
 export interface SimulatedNetwork {
   readonly time: VirtualTime;
   readonly etcd: FakeEtcd;
@@ -32,7 +32,7 @@ export interface Machine {
   /** Its timers are others from now on. */
   useLease(seconds: number): void;
   /** What the registry says is this from now on. */
-  seeMoves(moves: World['moves']): void;
+  seeMoves(moves: ClusterFacts['moves']): void;
   /** `agent`: only the agent sleeps, its unit runs on; `machine`: everything sleeps. */
   sleep(what: 'agent' | 'machine', ms: number): void;
 }
@@ -93,7 +93,7 @@ function createMachine(
     delay: () => (!path.calm && random() < 0.05 ? random() * 6_000 : 2 + random() * 40),
     lost: () => !path.calm && random() < 0.02,
   };
-  let world: World = {
+  let clusterFacts: ClusterFacts = {
     me: id,
     leaseSeconds,
     slack: 1,
@@ -144,7 +144,7 @@ function createMachine(
     };
     const mine = createRoleWatch({
       role: ROLE,
-      world,
+      clusterFacts,
       instance: `${id}.${runs}`,
       client: etcd.client(own, path),
       time: clock,
@@ -167,7 +167,7 @@ function createMachine(
     const loop = async () => {
       while (!own.gone) {
         bell = new AbortController();
-        const { againMs } = mine.decide(world);
+        const { againMs } = mine.decide(clusterFacts);
         await clock.pause(againMs, bell.signal);
       }
     };
@@ -194,11 +194,11 @@ function createMachine(
       return frozen;
     },
     useLease: (seconds: number) => {
-      world = { ...world, leaseSeconds: seconds };
+      clusterFacts = { ...clusterFacts, leaseSeconds: seconds };
       ring();
     },
-    seeMoves: (moves: World['moves']) => {
-      world = { ...world, moves };
+    seeMoves: (moves: ClusterFacts['moves']) => {
+      clusterFacts = { ...clusterFacts, moves };
       ring();
     },
     crash: (backAfterMs: number) => {

@@ -24,7 +24,7 @@ export const PORTS = {
   etcd: '2379-2380',
 } as const;
 /** k3s's own range of the pods is that of the mesh. */
-const RANGES = { pods: '10.44.0.0/16', services: '10.43.0.0/16', dns: '10.43.0.10' } as const;
+export const RANGES = { pods: '10.44.0.0/16', services: '10.43.0.0/16', dns: '10.43.0.10' } as const;
 export const SERVICES = RANGES.services;
 
 /** Before the name of a label in Kubernetes: kubelets may set none of Kubernetes' own domains. */

@@ -1,3 +1,4 @@
+import { parseNetwork } from '../../../settings/ipv4.ts';
 import { links } from '../../host.ts';
 import { ip } from '../../mesh/interface.ts';
 import { SERVICES } from './config.ts';
@@ -13,7 +14,7 @@ export async function routeServices(meshInterface: string, signal: AbortSignal):
 
 /** @param table /proc/net/route: addresses in hexadecimal, the last byte first on every machine that we serve. Pure. */
 export function hasRoute(table: string, name: string): boolean {
-  const [first = ''] = SERVICES.split('/');
-  const bytes = first.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
-  return table.includes(`${name}\t${bytes.reverse().join('').toUpperCase()}\t`);
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32LE(parseNetwork(SERVICES)?.first ?? 0);
+  return table.includes(`${name}\t${bytes.toString('hex').toUpperCase()}\t`);
 }

@@ -1,4 +1,4 @@
-/** What slurmdbd is configured with, and those that speak to it: slurmdbd.conf(5), slurm.conf(5). Pure. */
+/** What slurmdbd is configured with, and its clients: slurmdbd.conf(5), slurm.conf(5). Pure. */
 
 import { PORTS } from '../slurm/config.ts';
 

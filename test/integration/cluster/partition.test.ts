@@ -136,9 +136,9 @@ async function watched({ machines }: NamespaceCluster): Promise<{
     checker,
     async finish() {
       const report = describeReport(await checker.finish(machines));
-      const { tenures, handOvers, largestGapMs } = await fencing.finish();
+      const { holds, handOvers, largestGapMs } = await fencing.finish();
       const apart = handOvers.map(({ from, to, apartMs }) => `${from} to ${to} ${apartMs.toFixed(0)} ms`);
-      assert.ok(new Set(tenures.map(({ machine }) => machine)).size > 1, 'the role never moved');
+      assert.ok(new Set(holds.map(({ machine }) => machine)).size > 1, 'the role never moved');
       return `${report}; nobody had the role: ${apart.join(', ')}; looks at most ${largestGapMs.toFixed(0)} ms apart`;
     },
   };

@@ -10,9 +10,9 @@ const MOST_CALLS = 32;
  * Contacts the machines of `discovery.join` with an invalid key, so that they log the refusal: beacons do not leave
  * the LAN. It sends and reads nothing: the connection ends with the handshake, even if a machine accepts the key.
  */
-export function knocksController(): Controller {
+export function invalidKeyController(): Controller {
   return {
-    name: 'knocks',
+    name: 'invalid-key',
     inputs: ['facts', 'contacts'],
     outputs: [],
     timeoutMs: 2 * TIMEOUT_MS,

@@ -4,13 +4,13 @@ import { DEFAULT_SETTINGS } from '../config/settings.ts';
 import type { View } from '../engine/controller.ts';
 import type { Resources } from '../engine/resources.ts';
 import { IDS } from '../testing/snapshot.ts';
-import { worldOf } from './world.ts';
+import { clusterFactsOf } from './cluster-facts.ts';
 
 const [ME = ''] = IDS;
 const SETTINGS = { ...DEFAULT_SETTINGS, labels: { disk: 'hdd' } };
 const EMPTY = { nodes: [], addresses: {}, names: {}, holders: [], evicted: [], tokens: [] };
 
-function worldWith(registry: Resources['registry'] | undefined) {
+function clusterFactsWith(registry: Resources['registry'] | undefined) {
   const resources = {
     facts: { identity: { id: ME }, settings: { settings: SETTINGS } },
     consensus: { place: 'voter', quorum: true, endpoints: ['x'], voters: [ME], learners: [] },
@@ -18,20 +18,20 @@ function worldWith(registry: Resources['registry'] | undefined) {
     registry,
   } as unknown as Resources;
   const view: View = { get: (name) => resources[name], nudge: () => {} };
-  const world = worldOf(view, undefined);
-  assert.ok(world);
-  return world;
+  const clusterFacts = clusterFactsOf(view, undefined);
+  assert.ok(clusterFacts);
+  return clusterFacts;
 }
 
 test('a node uses the labels of its settings and the changes of operators', () => {
-  assert.deepEqual(worldWith(EMPTY).labels, { disk: 'hdd' });
-  assert.equal(worldWith(EMPTY).may, true);
-  const changed = worldWith({ ...EMPTY, labels: { [ME]: { disk: null, retired: '' } } });
+  assert.deepEqual(clusterFactsWith(EMPTY).labels, { disk: 'hdd' });
+  assert.equal(clusterFactsWith(EMPTY).may, true);
+  const changed = clusterFactsWith({ ...EMPTY, labels: { [ME]: { disk: null, retired: '' } } });
   assert.deepEqual(changed.labels, { retired: '' });
 });
 
 test('a node that has not read the changed labels holds no role', () => {
-  const { may } = worldWith(undefined);
+  const { may } = clusterFactsWith(undefined);
   assert.ok(may !== true);
   assert.match(may.reason, /registry/);
 });

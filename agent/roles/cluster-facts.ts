@@ -3,15 +3,16 @@ import { slowestOf, stepOf } from '../config/steps.ts';
 import type { WorkloadSettings } from '../config/workloads.ts';
 import { ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
-import type { Card, Consensus } from '../engine/resources.ts';
+import type { Consensus } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
+import type { Card } from '../records/card.ts';
 import { nodeLabels } from '../registry/node-labels.ts';
 import type { Holder, Move } from '../registry/registry.ts';
 import { usualTimers } from '../timers/resource.ts';
 import type { Obstacle } from '../workloads/workload.ts';
 
 /** What the roles need to know of the node and its cluster at one moment. */
-export interface World {
+export interface ClusterFacts {
   readonly me: string;
   readonly leaseSeconds: number;
   /** How much longer than usual the programs of roles may take. */
@@ -52,7 +53,7 @@ const REGISTRY_UNREAD: Obstacle = {
 };
 
 /** @param resigned why this node releases its roles */
-export function worldOf(view: View, resigned: Obstacle | undefined): World | undefined {
+export function clusterFactsOf(view: View, resigned: Obstacle | undefined): ClusterFacts | undefined {
   const self = selfIn(view);
   if (self === undefined) return undefined;
   const { identity, settings } = self;

@@ -8,7 +8,7 @@ import { readFacts } from '../node/node-facts.ts';
 import { conditionsOf } from '../node/status.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { beaconKey, claimOf, decodeBeacon, refusedBeacon } from './beacon.ts';
-import { knocksController } from './knocks.ts';
+import { invalidKeyController } from './invalid-key.ts';
 import { identityOf, startPeer } from './testing/peers.ts';
 
 const TEXT = 'WRONG-KEY-WILL-BE-REJECTED';
@@ -59,7 +59,7 @@ test('a machine in its join list logs its failed authentication', async (t) => {
   const contacts: Contact[] = [{ address: '127.0.0.1', peerPort: member.port, via: 'join', heardMs: 0 }];
   const seen = { facts: { refusedKey }, contacts };
   const view = { get: (name: string) => seen[name as keyof typeof seen] as never, nudge: () => {} };
-  await knocksController().reconcile(view, new AbortController().signal);
+  await invalidKeyController().reconcile(view, new AbortController().signal);
   assert.match(
     member.lines.join(''),
     new RegExp(`failed authentication: .*fingerprint ${refusedKey.fingerprint}`),
