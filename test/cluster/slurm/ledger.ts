@@ -63,7 +63,8 @@ interface Burst {
 }
 
 /**
- * Submit one job after the other, each again as long as it is refused.
+ * Submit one job after the other, each again as long as sbatch fails. Each try has a tag of its own: a controller that
+ * dies before its answer may have stored the job.
  *
  * @returns those that were accepted, and what sbatch said when it refused
  */
@@ -79,11 +80,14 @@ async function submitAll(from: Machine, burst: Burst): Promise<Submitted> {
   const loop = `i=0
 while [ $i -lt ${count} ]; do
   i=$((i + 1))
-  until job=$(sbatch --parsable --mem=10 --output=/dev/null --job-name=${prefix}$i "$@" ${SCRIPT} ${prefix}$i ${seconds}); do
+  tag=${prefix}$i tries=0
+  until job=$(sbatch --parsable --mem=10 --output=/dev/null --job-name=$tag "$@" ${SCRIPT} $tag ${seconds}); do
+    tries=$((tries + 1))
+    tag=${prefix}$i-$tries
     date +%s%3N >&2
     sleep 0.2
   done
-  echo "$(date +%s%3N) ${prefix}$i $job"
+  echo "$(date +%s%3N) $tag $job"
   sleep ${pauseSeconds}
 done`;
   const { stdout, stderr } = await from.exec([...USER, 'sh', '-c', loop, 'sh', ...options], {
