@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { LabelChanges } from '../../config/labels.ts';
 import { AgentError } from '../../errors.ts';
+import { clock } from '../../host.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
 import { planEvictions } from './evictions.ts';
 import { ACCOUNT_LABEL, type Grant, HUB, SERVICE_ACCOUNTS } from './grants.ts';
@@ -50,6 +51,9 @@ export interface Kube {
   revokeAllBut(accounts: readonly number[]): Promise<void>;
 }
 
+/** With the same accounts only for a token that was granted while its account was being disabled. */
+const REVOKE_MS = 30_000;
+
 const grantSchema = z.object({ status: z.object({ token: z.string() }) });
 
 const AS_PATCH = { 'content-type': 'application/merge-patch+json' };
@@ -69,6 +73,8 @@ const nodeSchema = z.object({
 /** @param data folder of k3s: its certificates are there once it has started */
 export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`): Kube {
   const { ask, read, list, create, remove } = connectionTo(data, api);
+
+  let revoked: { readonly accounts: string; readonly atMs: number } | undefined;
 
   const podsWhere = async (fieldSelector: string) =>
     movablePods(await list(`/api/v1/pods?${new URLSearchParams({ fieldSelector })}`, AS_METADATA));
@@ -132,10 +138,13 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
       change(name, { metadata: { labels: { [LEAVING_LABEL]: null } }, spec: { unschedulable: null } }),
     label: (name, labels) => change(name, { metadata: { labels } }),
     async revokeAllBut(accounts) {
+      const now = { accounts: accounts.join(), atMs: clock.monotonicMs() };
+      if (revoked?.accounts === now.accounts && now.atMs - revoked.atMs < REVOKE_MS) return;
       const query = new URLSearchParams({ labelSelector: ACCOUNT_LABEL, includeObject: 'Metadata' });
       for (const { name, labels } of rowsIn(await list(`${SERVICE_ACCOUNTS}?${query}`))) {
         if (!accounts.includes(Number(labels[ACCOUNT_LABEL]))) await remove(`${SERVICE_ACCOUNTS}/${name}`);
       }
+      revoked = now;
     },
     async grant({ holder, objects, seconds: expirationSeconds }) {
       for (const [collection, object] of objects) await create(collection, object);
