@@ -38,6 +38,8 @@ test('the example makes hosts with a real SSH server and a real agent one cluste
   const { clusterId, meshAddresses } = await import('./example/index.ts');
   const addresses = await valueIn(meshAddresses);
   assert.deepEqual(Object.keys(addresses), names);
+  await valueIn(clusterId);
+  for (const { name, secrets } of resources.values()) t.diagnostic(`${name}: secret ${secrets.join(', ')}`);
   const status = JSON.parse((await hosts[0]?.run('node-agent', 'status', '--json')) ?? '');
   assert.equal(await valueIn(clusterId), status.cluster.uuid);
   assert.equal(addresses.one, status.mesh.address);
