@@ -122,7 +122,11 @@ const ENDED = { deadlineMs: 300_000, everyMs: 1_000 };
 
 /** Wait until the queue is empty. @param member where `squeue` runs */
 export async function drained(member: Machine): Promise<void> {
-  const isEmpty = async () => assert.deepEqual((await queueOn(member)).slice(0, 5), []);
+  const isEmpty = async () => {
+    // After a crash the queue can be empty before its jobs are submitted again. The partitions open after that.
+    assert.match(await member.must(['sinfo', '--noheader', '--partition=all', '--format=%a']), /^up/);
+    assert.deepEqual((await queueOn(member)).slice(0, 5), []);
+  };
   await eventuallyHolds('all jobs have ended', isEmpty, ENDED);
 }
 
