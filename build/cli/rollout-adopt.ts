@@ -123,8 +123,9 @@ async function removeAll(context: Context, flags: RemoveFlags): Promise<void> {
       if (exitCode === 127) return { removed: false };
       if (exitCode === 0) {
         const kept = sayingsIn(stdout)('kept');
+        const volumes = sayingsIn(stdout)('volumes').split('\n').filter(Boolean);
         const note = /^clusteros: (.*)$/m.exec(stderr)?.[1];
-        return { removed: true, ...(kept ? { kept } : {}), ...(note ? { note } : {}) };
+        return { removed: true, volumes, ...(kept ? { kept } : {}), ...(note ? { note } : {}) };
       }
       throw new OperatorError({
         code: 'remove.failed',
@@ -143,17 +144,20 @@ interface Removal {
   readonly removed: boolean;
   /** The folder with what the node knew. */
   readonly kept?: string;
+  /** Folders with the volumes of its pods. */
+  readonly volumes?: readonly string[];
   readonly note?: string;
 }
 
 function removalsAsText(answers: readonly Answer<Removal>[]): string {
   return grouped(
-    answers.map(({ name, value: { removed, kept, note } }) => ({
+    answers.map(({ name, value: { removed, kept, volumes = [], note } }) => ({
       name,
       text: removed
         ? [
             ': no longer a node, and as it was before',
             ...(kept === undefined ? [] : [`what it knew is in ${kept}`]),
+            ...volumes.map((folder) => `the volumes of its pods are in ${folder}`),
             ...(note === undefined ? [] : [note]),
           ].join('\n  ')
         : ': was not adopted; nothing to remove',

@@ -182,7 +182,7 @@ test('machines with a plain Debian become a cluster, and removal restores them',
     await two.sh(ORPHAN);
     const { of, stdout } = await rollout('remove', '--only', 'two');
     assert.equal(of.two?.removed, true, stdout);
-    assert.equal(await two.sh(`cat ${of.two.kept}/k3s-volumes/file`), 'mine\n');
+    assert.equal(await two.sh(`cat ${of.two.volumes?.[0]}/file`), 'mine\n');
     assert.equal(await two.sh('dpkg --status orphan | grep ^Status'), 'Status: install ok installed\n');
     await two.sh(`dpkg --purge orphan && rm -r /var/lib/rancher ${of.two.kept}`);
   });

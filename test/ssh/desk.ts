@@ -15,6 +15,7 @@ interface Told {
   readonly state?: string;
   readonly removed?: boolean;
   readonly kept?: string;
+  readonly volumes?: readonly string[];
   readonly sentBytes?: number;
   readonly changes?: { readonly replaces: readonly string[] };
   readonly error?: {

@@ -48,6 +48,8 @@ export function installing(sha256: string, version: string): RemoteProgram {
   return { script: INSTALL, args: [sha256, version], whenAlone: 'finish' };
 }
 
+const RANCHER = '/var/lib/rancher';
+
 const REMOVE = `${BEGIN}
 wait=$1 purge=$2
 state=/var/lib/clusteros
@@ -63,10 +65,11 @@ if [ -e $state ] && [ "$purge" = keep ] && [ ! -e ${KEPT}/aside ]; then
   mv $state.removing "$aside"
   echo "$aside" >${KEPT}/aside
 fi
-# The reset deletes all that k3s has.
-for data in /var/lib/rancher/k3s /var/lib/rancher/k3s.old; do
+# The reset deletes all that k3s has. Volumes may be large: they stay on their file system.
+for data in ${RANCHER}/k3s ${RANCHER}/k3s.old; do
   [ "$purge" = keep ] && [ -e $data/clusteros-membership ] && [ -d $data/storage ] || continue
-  mv --backup=numbered --no-target-directory $data/storage "$(cat ${KEPT}/aside)/\${data##*/}-volumes"
+  ! mountpoint -q $data/storage || { echo "the volumes of pods are mounted: umount $data/storage" >&2; exit 1; }
+  mv -T $data/storage $data-volumes.removed-$(date +%Y%m%d-%H%M%S)
 done
 if systemctl --quiet is-active node-agent.service; then
   node-agent reset --yes --wait 0 9>&-
@@ -85,13 +88,14 @@ unneeded() {
     --simulate --auto-remove purge "$@" | sed -n 's/^Purg \\([^ :]*\\).*/\\1/p' | sort -u
 }
 # Only what ours alone needs goes: not what was there before, nor what the operator's later installations have left.
-{ sed 's/:.*//' ${KEPT}/packages; unneeded; } | sort -u >/run/clusteros-before
+{ sed 's/:.*//' ${KEPT}/packages 2>/dev/null || :; unneeded; } | sort -u >/run/clusteros-before
 going=$(unneeded ${PACKAGE} | comm -23 - /run/clusteros-before)
 apt purge $going
 rm -f /run/clusteros-before
 rmdir /etc/userdb 2>/dev/null || :
-[ "$purge" = keep ] || rm -rf $state.removed-*
-printf '\\036kept\\n%s\\n' "$kept"
+[ "$purge" = keep ] || rm -rf $state.removed-* ${RANCHER}/*-volumes.removed-*
+printf '\\036kept\\n%s\\n\\036volumes\\n' "$kept"
+ls -d ${RANCHER}/*-volumes.removed-* 2>/dev/null || :
 `;
 
 /**
