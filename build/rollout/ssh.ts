@@ -106,15 +106,7 @@ async function runOn(
   if (signal.aborted) throw interrupted();
   const mark = `clusteros-${randomBytes(12).toString('hex')}`;
   const { exitCode, stdout, stderr } = await tryRun(
-    [
-      'ssh',
-      '-F',
-      config,
-      '-C',
-      ...(patient ? PATIENCE : []),
-      machine.host,
-      asRoot ? ROOT_SHELL : PLAIN_SHELL,
-    ],
+    ['ssh', '-F', config, ...(patient ? PATIENCE : []), machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
     {
       env: environment,
       // Open as long as the program runs: its end tells the machine that nobody waits any more.
