@@ -71,11 +71,11 @@ async function askAgent(engine: Engine, container: string): Promise<AgentStatus 
 }
 
 /** The status in what {@link PRINT_STATUS} prints, unless it is old. Pure. */
-export function freshIn(text: string): AgentStatus | undefined {
+export function freshIn(text: string, limitMs = FRESH_MS): AgentStatus | undefined {
   const [line = '', uptime = ''] = text.split('\n');
   const written = writtenSchema.safeParse(parsed(line));
   const ageMs = Number.parseFloat(uptime) * 1_000 - (written.data?.atMs ?? 0);
-  return ageMs < FRESH_MS ? written.data?.status : undefined;
+  return ageMs < limitMs ? written.data?.status : undefined;
 }
 
 /** What `node-agent status --json` has said: its status, else the reason in its own words. Pure. */

@@ -11,9 +11,12 @@ command -v node-agent >/dev/null || exit 127
 exec node-agent status --json
 `;
 
+/** The script has found it new. On a busy machine seconds pass between that look and the output. */
+const PRINTED_MS = 60_000;
+
 /** @throws OperatorError `node.missing`, `node.silent` */
 export function statusIn({ exitCode, stdout, stderr }: RemoteResult): AgentStatus {
-  const status = freshIn(stdout) ?? statusOrReason(exitCode, stdout, stderr);
+  const status = freshIn(stdout, PRINTED_MS) ?? statusOrReason(exitCode, stdout, stderr);
   if (typeof status !== 'string') return status;
   if (exitCode === 127) throw notANode();
   throw new OperatorError({
