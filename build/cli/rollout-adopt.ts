@@ -122,8 +122,9 @@ async function removeAll(context: Context, flags: RemoveFlags): Promise<void> {
       const { exitCode, stdout, stderr } = await ssh.run(machine, program, { asRoot: true, onLine });
       if (exitCode === 127) return { removed: false };
       if (exitCode === 0) {
-        const kept = sayingsIn(stdout)('kept');
-        const volumes = sayingsIn(stdout)('volumes').split('\n').filter(Boolean);
+        const said = sayingsIn(stdout);
+        const kept = said('kept');
+        const volumes = said('volumes').split('\n').filter(Boolean);
         const note = /^clusteros: (.*)$/m.exec(stderr)?.[1];
         return { removed: true, volumes, ...(kept ? { kept } : {}), ...(note ? { note } : {}) };
       }

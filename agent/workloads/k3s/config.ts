@@ -25,7 +25,6 @@ export const PORTS = {
 } as const;
 /** k3s's own range of the pods is that of the mesh. */
 export const RANGES = { pods: '10.44.0.0/16', services: '10.43.0.0/16', dns: '10.43.0.10' } as const;
-export const SERVICES = RANGES.services;
 
 /** Before the name of a label in Kubernetes: kubelets may set none of Kubernetes' own domains. */
 export const LABELS = 'clusteros.io/';

@@ -1,7 +1,7 @@
 import { parseNetwork } from '../../../settings/ipv4.ts';
 import { links } from '../../host.ts';
 import { ip } from '../../mesh/interface.ts';
-import { SERVICES } from './config.ts';
+import { RANGES } from './config.ts';
 
 /**
  * Processes of the machine reach services by rules that change the destination of a packet, which needs a route to begin
@@ -9,12 +9,12 @@ import { SERVICES } from './config.ts';
  */
 export async function routeServices(meshInterface: string, signal: AbortSignal): Promise<void> {
   if (hasRoute(links.routes(), meshInterface)) return;
-  await ip(['route', 'replace', SERVICES, 'dev', meshInterface], { signal });
+  await ip(['route', 'replace', RANGES.services, 'dev', meshInterface], { signal });
 }
 
 /** @param table /proc/net/route: addresses in hexadecimal, the last byte first on every machine that we serve. Pure. */
 export function hasRoute(table: string, name: string): boolean {
   const bytes = Buffer.alloc(4);
-  bytes.writeUInt32LE(parseNetwork(SERVICES)?.first ?? 0);
+  bytes.writeUInt32LE(parseNetwork(RANGES.services)?.first ?? 0);
   return table.includes(`${name}\t${bytes.toString('hex').toUpperCase()}\t`);
 }
