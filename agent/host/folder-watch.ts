@@ -7,7 +7,7 @@ import * as path from 'node:path';
  */
 interface FolderWatch {
   /**
-   * Reports changes after this call.
+   * Reports changes after this call, until the folder itself is reported as a change in its parent.
    *
    * @returns `old`: they were already, since the folder was made; `none`: the kernel has no watch left
    */
@@ -48,8 +48,10 @@ export function watchFolders(changed: (folder: string, name: string) => void, lo
       if (watchers.has(folder)) return 'old';
       try {
         const gone = () => {
-          remove(folder);
+          if (watchers.get(folder) === watcher) watchers.delete(folder);
           changed(path.dirname(folder), path.basename(folder));
+          // Only now: a caller that has added the folder again misses nothing, not even what the kernel has queued.
+          watcher.close();
         };
         const watcher = fs.watch(folder, { persistent: false }, (event, name) => {
           count();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, rmdirSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { clock } from '../../host.ts';
@@ -41,6 +41,28 @@ test('a job that came and went before its node looked is reported as ended', asy
     await clock.pause(10);
   }
   assert.deepEqual((await jobs.answer()).ended, [['18', 0]]);
+});
+
+// slurmd 24.11 sets the mode of its folder at each start, and SIGHUP makes it start again.
+test('a short job right after a restart of slurmd is reported as ended', async (t) => {
+  const folder = makeSandbox(t).paths.run;
+  mkdirSync(folder, { recursive: true });
+  const jobs = createJobsHere(
+    folder,
+    () => 0,
+    async () => [],
+  );
+  await jobs.watch();
+  const deadline = AbortSignal.timeout(10_000);
+  for (const job of ['26', '27']) {
+    chmodSync(folder, 0o755);
+    mkdirSync(path.join(folder, `job000${job}`));
+    rmdirSync(path.join(folder, `job000${job}`));
+    while (!(await jobs.answer()).ended.some(([ended]) => ended === job)) {
+      deadline.throwIfAborted();
+      await clock.pause(10);
+    }
+  }
 });
 
 test('a job whose script has replaced itself by a program is running until the program ends', async (t) => {

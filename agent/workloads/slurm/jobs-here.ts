@@ -28,7 +28,6 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
   /** Name of the folder, and when it was first seen. */
   const present = new Map<string, number>();
   const ends = new Map<string, number>();
-  let watcher: ReturnType<typeof folderWatch.watchFolders> | undefined;
 
   const look = async (name: string): Promise<void> => {
     const [, job] = JOB.exec(name) ?? [];
@@ -49,16 +48,19 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
     for (const name of new Set([...names, ...present.keys()])) await look(name);
   };
 
+  const watcher = folderWatch.watchFolders(
+    // The watch ends when slurmd sets the mode of its folder: at each start and each SIGHUP (24.11, slurmd.c).
+    (changed, name) => void (changed === folder ? look(name) : watch()),
+    () => void lookAtAll(),
+  );
+  const watch = async (): Promise<void> => {
+    watcher.add(folder);
+    await lookAtAll();
+  };
+
   return {
     /** Begin to look; may be called again. */
-    async watch(): Promise<void> {
-      watcher ??= folderWatch.watchFolders(
-        (_, name) => void look(name),
-        () => void lookAtAll(),
-      );
-      watcher.add(folder);
-      await lookAtAll();
-    },
+    watch,
     async answer(): Promise<JobsHere> {
       const alive = present.size === 0 ? [] : await lines();
       // Nothing is awaited from here on: a job that ends meanwhile would be in neither list.
