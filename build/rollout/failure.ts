@@ -11,6 +11,8 @@ interface FailedCall {
   /** Whether the program was begun. */
   readonly began: boolean;
   readonly asRoot: boolean;
+  /** Its connection was a shared one, which has ended: ssh says nothing of that. */
+  readonly isCut?: boolean;
 }
 
 /** ssh's own words when a connection breaks; of a killed command it says nothing. */
@@ -23,7 +25,7 @@ export function failureOf(call: FailedCall): OperatorError {
   const { stderr, stdout, began } = call;
   if (!began) return notBegun(call);
   const evidence = lastLines(`${stdout}\n${stderr}`) || undefined;
-  if (BROKEN.test(stderr))
+  if (call.isCut || BROKEN.test(stderr))
     return new OperatorError({
       code: 'ssh.lost',
       exit: 'network',

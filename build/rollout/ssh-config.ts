@@ -64,11 +64,15 @@ export function hostKeyAlias({ host, port, jump }: Machine): string | undefined 
   return jump === undefined ? undefined : `${host}:${port}-through-${jumpHostOf(jump)}`;
 }
 
-/** It takes the key of the machines behind it, which share one connection: see jump-hosts.ts. */
+/** It takes the key of the machines behind it, which share one connection. */
 function jumpLines(host: string, key: string | undefined, workFolder: string): string[] {
-  const ControlPath = `${workFolder}/%C`;
-  const fits = ControlPath.length + DIGEST_BYTES < LONGEST_SOCKET;
-  return [`Host ${host}`, ...indented({ ...keyLines(key), ...(fits ? { ControlPath } : {}) })];
+  return [`Host ${host}`, ...indented({ ...keyLines(key), ControlPath: controlPath(workFolder, '%C') })];
+}
+
+/** The socket of a shared connection; undefined when the path of the folder is too long for one. */
+export function controlPath(folder: string, name: string): string | undefined {
+  const pattern = `${folder}/${name}`;
+  return pattern.length + DIGEST_BYTES < LONGEST_SOCKET ? pattern : undefined;
 }
 
 /** unix(7); ssh first makes the socket under a longer name. */

@@ -7,7 +7,6 @@ import { files, imageStream, interrupted, thisMachine, tryRun } from '../host.ts
 import type { Detail } from '../progress.ts';
 import { failureOf } from './failure.ts';
 import type { Inventory } from './inventory.ts';
-import { shareJumpHosts } from './jump-hosts.ts';
 import type { Machine } from './machine.ts';
 import {
   PLAIN_SHELL,
@@ -18,9 +17,15 @@ import {
   remoteText,
   SENT,
 } from './remote-program.ts';
-import { sshConfig } from './ssh-config.ts';
+import { type SharedConnection, shareConnection } from './shared-connection.ts';
+import { controlPath, sshConfig } from './ssh-config.ts';
 
-export interface Ssh {
+export interface Ssh extends Calls {
+  /** Several calls to a machine by one login, which ends with `work`. @throws what `work` throws */
+  readonly inOneLogin: <T>(machine: Machine, work: (ssh: Calls) => Promise<T>) => Promise<T>;
+}
+
+interface Calls {
   /**
    * Run a program to its end.
    *
@@ -70,21 +75,40 @@ export async function withSsh<T>(
 ): Promise<T> {
   const workFolder = await files.makeWorkFolder(thisMachine.tmpdir(), 'clusteros-ssh');
   const places = { knownHosts: inventory.knownHosts, homeFolder: thisMachine.homedir(), workFolder };
-  const environment = ticketsOf(thisMachine.environment());
-  const jumpHosts = shareJumpHosts(environment, signal);
-  const wayTo = async (machine: Machine): Promise<Way> => {
+  const env = ticketsOf(thisMachine.environment());
+  // One connection to each: sshd refuses logins at random when ten come at once (MaxStartups in sshd_config(5)).
+  const jumpHosts = new Map<string, SharedConnection>();
+  const wayTo = async (machine: Machine, ...options: readonly string[]): Promise<Way> => {
     const config = path.join(workFolder, machine.name);
     await files.writeScratch(config, [Buffer.from(sshConfig(machine, places))]);
-    if (machine.jump !== undefined) await jumpHosts.open(machine.jump, config);
-    return { config, environment, signal };
+    const share = (jump: string) => shareConnection(['ssh', '-F', config], `ssh://${jump}`, { env, signal });
+    if (machine.jump !== undefined) await jumpHosts.getOrInsertComputed(machine.jump, share).opened;
+    return { ssh: ['ssh', '-F', config, ...options], env, signal };
+  };
+  const callsBy = (way: (machine: Machine) => Promise<Way>): Calls => ({
+    run: async (machine, ...call) => runOn(await way(machine), machine, ...call),
+    send: async (machine, ...what) => sendTo(await way(machine), machine, ...what),
+  });
+  let logins = 0;
+  const inOneLogin: Ssh['inOneLogin'] = async (machine, calls) => {
+    logins += 1;
+    // Not %C: it is the same for one address behind two jump hosts (OpenSSH 9.2).
+    const socket = controlPath(workFolder, `.${logins}`);
+    if (socket === undefined) return calls(callsBy(wayTo));
+    const shared = await wayTo(machine, '-S', socket);
+    const connection = shareConnection(shared.ssh, machine.host, { env, signal });
+    try {
+      await connection.opened;
+      const way = async () => ((await connection.isOpen()) ? { ...shared, connection } : wayTo(machine));
+      return await calls(callsBy(way));
+    } finally {
+      await connection.close();
+    }
   };
   try {
-    return await work({
-      run: async (machine, ...call) => runOn(await wayTo(machine), machine, ...call),
-      send: async (machine, ...what) => sendTo(await wayTo(machine), machine, ...what),
-    });
+    return await work({ ...callsBy(wayTo), inOneLogin });
   } finally {
-    await jumpHosts.close();
+    await Promise.all([...jumpHosts.values()].map((connection) => connection.close()));
     await files.remove(workFolder);
   }
 }
@@ -92,13 +116,15 @@ export async function withSsh<T>(
 const PATIENCE = ['-o', 'ConnectTimeout=60', '-o', 'ServerAliveInterval=20'];
 
 interface Way {
-  readonly config: string;
-  readonly environment: Readonly<Record<string, string>>;
+  /** The command, with its options. */
+  readonly ssh: readonly [string, ...string[]];
+  readonly env: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
+  readonly connection?: SharedConnection;
 }
 
 async function runOn(
-  { config, environment, signal }: Way,
+  { ssh, env, signal, connection }: Way,
   machine: Machine,
   program: RemoteProgram,
   { asRoot = false, patient = false, timeoutMs, onLine }: CallOptions = {},
@@ -106,9 +132,9 @@ async function runOn(
   if (signal.aborted) throw interrupted();
   const mark = `clusteros-${randomBytes(12).toString('hex')}`;
   const { exitCode, stdout, stderr } = await tryRun(
-    ['ssh', '-F', config, ...(patient ? PATIENCE : []), machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
+    [...ssh, ...(patient ? PATIENCE : []), machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
     {
-      env: environment,
+      env,
       // Open as long as the program runs: its end tells the machine that nobody waits any more.
       feed: async (write, closed) => {
         await write(Buffer.from(remoteText(program, mark)));
@@ -129,31 +155,29 @@ async function runOn(
   });
   const end = readEnd(stdout, mark);
   if (end.exitCode !== undefined) return { exitCode: end.exitCode, stdout: end.stdout, stderr };
-  throw failureOf({ machine, exitCode, stderr, stdout: end.stdout, began: end.began, asRoot });
+  const isCut = (await connection?.isOpen()) === false;
+  throw failureOf({ machine, exitCode, stderr, stdout: end.stdout, began: end.began, asRoot, isCut });
 }
 
 async function sendTo(
-  { config, environment, signal }: Way,
+  { ssh, env, signal, connection }: Way,
   machine: Machine,
   { path: file, sha256, bytes }: SentFile,
   report: (detail: Detail) => void,
 ): Promise<void> {
   if (signal.aborted) throw interrupted();
-  const { exitCode, stdout, stderr } = await tryRun(
-    ['ssh', '-F', config, machine.host, receivingShell(sha256)],
-    {
-      env: environment,
-      signal,
-      feed: async (write) => {
-        let done = 0;
-        for await (const piece of imageStream.readImage(file)) {
-          await write(piece);
-          done += piece.length;
-          report({ done, total: bytes });
-        }
-      },
+  const { exitCode, stdout, stderr } = await tryRun([...ssh, machine.host, receivingShell(sha256)], {
+    env,
+    signal,
+    feed: async (write) => {
+      let done = 0;
+      for await (const piece of imageStream.readImage(file)) {
+        await write(piece);
+        done += piece.length;
+        report({ done, total: bytes });
+      }
     },
-  );
+  });
   if (exitCode === 0) return;
   if (/No space left on device/.test(stderr))
     throw new OperatorError({
@@ -170,7 +194,8 @@ async function sendTo(
       message: known.message,
       fix: 'run the same command again in a while',
     });
-  throw failureOf({ machine, exitCode, stderr, stdout, began: stdout.includes('receiving'), asRoot: true });
+  const [began, isCut] = [stdout.includes('receiving'), (await connection?.isOpen()) === false];
+  throw failureOf({ machine, exitCode, stderr, stdout, began, asRoot: true, isCut });
 }
 
 /** By exit code, see {@link receivingShell}. */

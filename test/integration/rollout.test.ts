@@ -123,6 +123,26 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
     assert.equal(await one.run('ls', '/var/cache/clusteros'), `${file.sha256}\n`);
   });
 
+  await t.test('calls in one login share its connection, and log in again when it is lost', async () => {
+    const inventory = await loadInventory(at('machines.yaml'));
+    const [target] = inventory.machines;
+    assert.ok(target);
+    const connection = { script: 'echo $SSH_CONNECTION', whenAlone: 'end' } as const;
+    const cut = { script: `pkill -KILL -f '^sshd.*: root@notty'; sleep 60`, whenAlone: 'end' } as const;
+    await withSsh(inventory, t.signal, async (ssh) => {
+      await ssh.inOneLogin(target, async ({ run }) => {
+        const { stdout: first } = await run(target, connection);
+        assert.equal((await run(target, connection)).stdout, first);
+        assert.notEqual((await ssh.run(target, connection)).stdout, first);
+        await assert.rejects(run(target, { ...cut, script: 'kill -9 $PPID' }), { code: 'ssh.killed' });
+        await assert.rejects(run(target, cut), { code: 'ssh.lost' });
+        assert.notEqual((await run(target, connection)).stdout, first);
+      });
+      await ssh.inOneLogin(target, ({ run }) => run(target, connection));
+      await ended(one, /^sshd.*: root@notty/);
+    });
+  });
+
   await t.test('a file that does not fit is reported, and leaves the disk as it was', async () => {
     await one.run('mount', '-t', 'tmpfs', '-o', 'size=64k', 'small', '/var/cache/clusteros');
     writeFileSync(at('large'), Buffer.alloc(1024 * 1024));
@@ -223,14 +243,17 @@ async function silentPort(t: TestContext): Promise<number> {
 const commandsOn = (host: SshHost) => host.run('ps', '-eo', 'args');
 
 const running = (host: SshHost, command: string, times = 1) => seen(host, command, times);
-const ended = (host: SshHost, command: string) => seen(host, command, 0);
+const ended = (host: SshHost, command: string | RegExp) => seen(host, command, 0);
 
-async function seen(host: SshHost, command: string, times: number): Promise<void> {
+async function seen(host: SshHost, command: string | RegExp, times: number): Promise<void> {
   await waitFor(
     `${command} to run ${times} times`,
     async () => {
       const saw = await commandsOn(host);
-      return saw.split('\n').filter((line) => line === command).length === times
+      return saw
+        .split('\n')
+        .filter((line) => (typeof command === 'string' ? line === command : command.test(line))).length ===
+        times
         ? { done: true, value: undefined }
         : { done: false, saw };
     },

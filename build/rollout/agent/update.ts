@@ -69,21 +69,24 @@ export async function updateAgent(
   { sha256, patchFor, trial }: NewAgent,
   report: (detail: Detail) => void,
 ): Promise<{ readonly outcome: 'updated' | 'unchanged'; readonly sentBytes: number }> {
-  const compared = await ssh.run(machine, comparing(sha256), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS });
-  const said = sayingsIn(compared.stdout);
-  if (said('digest') === '') throw notANode();
-  if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
-  const { pieces, file } = await patchFor(said('chunks'));
-  const isReady = freshIn(said('status'))?.state === 'ready';
-  await ssh.send(machine, file, report);
-  report(ON_TRIAL);
-  await trial({ name: machine.name, isReady }, async () => {
-    report('restarting the agent');
-    const result = await ssh.run(machine, replacing(file.sha256, sha256, pieces), { asRoot: true });
-    if (result.exitCode !== 0) throw notStarted(result);
-    if (isReady) await untilReady(ssh, machine, report);
+  return ssh.inOneLogin(machine, async ({ run, send }) => {
+    const compared = await run(machine, comparing(sha256), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS });
+    const said = sayingsIn(compared.stdout);
+    if (said('digest') === '') throw notANode();
+    if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
+    const { pieces, file } = await patchFor(said('chunks'));
+    const isReady = freshIn(said('status'))?.state === 'ready';
+    await send(machine, file, report);
+    report(ON_TRIAL);
+    await trial({ name: machine.name, isReady }, async () => {
+      report('restarting the agent');
+      const result = await run(machine, replacing(file.sha256, sha256, pieces), { asRoot: true });
+      if (result.exitCode !== 0) throw notStarted(result);
+      // By a new login: the agent makes the firewall, and may have locked SSH out.
+      if (isReady) await untilReady(ssh, machine, report);
+    });
+    return { outcome: 'updated', sentBytes: file.bytes };
   });
-  return { outcome: 'updated', sentBytes: file.bytes };
 }
 
 function notStarted({ stdout, stderr }: RemoteResult): OperatorError {
