@@ -140,7 +140,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     client: createClusterClient(ofRoles, callMs),
   });
   const nodeWorkloads = installed(NODE_WORKLOADS);
-  const ask = askNodes(discovery.channel, store, nodeWorkloads);
+  const ask = askNodes(discovery.channel, store, nodeWorkloads, paths);
   const roles = createRoles({
     states,
     client: createClusterClient(

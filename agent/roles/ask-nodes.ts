@@ -4,6 +4,7 @@ import { ownCardOf } from '../discovery/own-card.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Store } from '../engine/store.ts';
 import { expected } from '../errors.ts';
+import type { Paths } from '../paths.ts';
 import type { NodeWorkload, RoleContext } from '../workloads/workload.ts';
 
 /** Has the workloads of this node answer what roles ask of all nodes, and asks for the roles here. */
@@ -11,9 +12,10 @@ export function askNodes(
   channel: Pick<PeerChannel, 'call' | 'handle'>,
   { get }: Pick<Store<Resources>, 'get'>,
   workloads: readonly NodeWorkload[],
+  paths: Paths,
 ): RoleContext['ask'] {
   const own = new Map(workloads.flatMap(({ answers = {} }) => Object.entries(answers)));
-  for (const [kind, answer] of own) channel.handle(kind, ({ id }, body) => answer(id, body));
+  for (const [kind, answer] of own) channel.handle(kind, ({ id }, body) => answer(id, body, paths));
   return async (kind, nodes, body = {}) => {
     const [cards, gossip] = [get('cards') ?? [], get('gossip')];
     const alive = new Set(gossip?.members.filter(({ status }) => status === 'alive').map(({ id }) => id));
@@ -27,7 +29,7 @@ export function askNodes(
       ),
     );
     const isAskedToo = nodes?.includes(ownCardOf({ get })?.id ?? '') ?? true;
-    return [isAskedToo ? await own.get(kind)?.(undefined, body) : undefined, ...answers].filter(
+    return [isAskedToo ? await own.get(kind)?.(undefined, body, paths) : undefined, ...answers].filter(
       (answer) => answer !== undefined,
     );
   };

@@ -129,7 +129,7 @@ export interface NodeWorkload extends Common {
    * Answers to {@link RoleContext.ask}, by kind: `[a-z-]`, unlike any other of the peer channel. The asking node has proved
    * its id; absent when it is this one.
    */
-  readonly answers?: Readonly<Record<string, (asker?: string, body?: unknown) => Promise<unknown>>>;
+  readonly answers?: Readonly<Record<string, Answer>>;
   /**
    * Before the machine shuts down: take no new work, and move what can move. Called every few seconds until nothing is left.
    * `tend` takes work again once {@link NodeContext.isDraining} is false.
@@ -189,6 +189,9 @@ export interface NodeContext {
   /** To the main process of a unit. @returns false when it does not run */
   readonly signal: Units['signal'];
 }
+
+/** Also called where the workload does not run, and before its first pass. */
+type Answer = (asker: string | undefined, body: unknown, paths: Paths) => Promise<unknown>;
 
 /**
  * Send a request to the workload on every live node, this one too, or on some of them.

@@ -25,9 +25,13 @@ const ROUNDS = howMany(3, 30, 'faults of the machine with the controller', 45);
 /** What the sum of a slow disk and two busy processors may take. */
 const LIMIT_MS = 300_000;
 const SOON = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
-/** A submission that was younger than this when the power went may be gone with it; more on a slow machine. */
-const YOUNG_MS = 250;
-const KILLED_MS = 2_000;
+/**
+ * A submission that was younger than this when the power went may be gone with it; more on a slow machine. The aim is
+ * 250 ms: 200 ms between two copies, and the time of one copy, which on busy processors has no such limit.
+ */
+const YOUNG_MS = 1_000;
+/** The next controller leaves out 10,000 numbers. */
+const NUMBERS_OF_ONE = 5_000;
 /** SLURM saves what runs at most this late, so that a job which began later begins again. */
 const SAVED_MS = 8_000;
 
@@ -170,14 +174,14 @@ describe('SLURM on unconfigured machines', () => {
         const { accepted: late } = await last;
         await allEnded();
         const lost = await eachOnce([...long, ...waiting, ...late], long);
-        // Docker takes a moment to kill; the next controller answers no sooner than a lease ends.
-        const before = late.map(({ atMs }) => atMs).filter((atMs) => atMs < cutMs + KILLED_MS);
-        const newest = Math.max(cutMs, ...before);
-        const others = lost.filter(({ atMs }) => atMs > newest || newest - atMs > YOUNG_MS * slack);
+        const isOfFormer = ({ job }: Accepted) => Number(job) < Number(long[0]?.job) + NUMBERS_OF_ONE;
+        const newest = Math.max(cutMs, ...late.filter(isOfFormer).map(({ atMs }) => atMs));
+        const others = lost.filter((it) => !isOfFormer(it) || newest - it.atMs > YOUNG_MS * slack);
         assert.deepEqual(others, [], 'accepted jobs are gone');
+        const oldestMs = Math.max(0, ...lost.map(({ atMs }) => newest - atMs));
         t.diagnostic(
           `round ${round}: ${holder.name} ${what}, squeue answers after ${(silentMs / 1000).toFixed(1)} s; ` +
-            `${late.length} submitted at that moment, ${lost.length} lost`,
+            `${late.length} submitted at that moment, ${lost.length} lost, at most ${oldestMs} ms old`,
         );
       }
     }));

@@ -5,6 +5,7 @@ import { makeSandbox } from '../../testing/sandbox.ts';
 import type { NodeContext, NodeWorkload } from '../workload.ts';
 import { NOT_LOOKED_AT } from './hardware/hardware.ts';
 import { createSlurmNode } from './node.ts';
+import { LEFT_BEHIND } from './recovery/left-behind.ts';
 
 test('slurmd is queried for its jobs once for each controller, and not while it starts', async (t) => {
   let nowMs = 0;
@@ -36,17 +37,20 @@ test('slurmd is queried for its jobs once for each controller, and not while it 
 });
 
 /** What slurmd would be started with. */
-async function wanted(node: NodeWorkload, fence: string | undefined): Promise<string> {
+async function wanted(node: NodeWorkload, fence: string | undefined, more = {}): Promise<string> {
   const reports = fence === undefined ? {} : { 'slurm-controller': { fence, summary: 'idle' } };
   const seen: Readonly<Record<string, unknown>> = {
     registry: {
       holders: [{ role: 'slurm-controller', id: 'a', fence: '7', since: '' }],
       reports,
       nodes: [],
+      accounts: {},
     },
     workloads: [{ name: 'munge', state: 'running' }],
     ownCard: { body: Buffer.from('{"name":"n1"}').toString('base64') },
     facts: { settings: { settings: DEFAULT_SETTINGS } },
+    userdb: 'written',
+    ...more,
   };
   const view = { get: (name: string) => seen[name] };
   return JSON.stringify(
@@ -64,6 +68,18 @@ test('slurmd starts once the current controller answers', async () => {
   assert.match(await wanted(node, undefined), /still starting/);
   assert.match(await wanted(node, '5'), /still starting/);
   assert.match(await wanted(node, '7'), /10\.42\.255\.2:/);
+});
+
+test('a node takes no jobs before it has written the accounts', async () => {
+  const node = createSlurmNode(undefined, undefined, async () => NOT_LOOKED_AT);
+  assert.match(await wanted(node, '7', { userdb: undefined }), /has not written the accounts/);
+});
+
+test('a node that takes no jobs tells what it accepted as the controller', async (t) => {
+  const { paths, put } = makeSandbox(t);
+  put('state/slurm/hash.8/job.8/script', '#!/bin/sh');
+  const left = await createSlurmNode().answers?.[LEFT_BEHIND]?.('b', { after: 7 }, paths);
+  assert.match(JSON.stringify(left), /"job":"8"/);
 });
 
 test('slurmd restarts when a graphics card appears or disappears', async () => {

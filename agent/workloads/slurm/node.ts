@@ -49,8 +49,6 @@ export function createSlurmNode(
   let looked = { atMs: Number.NEGATIVE_INFINITY, found: [] as readonly FoundCondition[] };
   /** With which SLURM was made to forget this node: should it count in another way, once is enough. */
   let registered = '';
-  /** State of the controller: what this node has of it when it was the holder. */
-  let leftIn: string | undefined;
   let hardware = { atMs: Number.NEGATIVE_INFINITY, ...NOT_LOOKED_AT };
 
   return {
@@ -59,7 +57,6 @@ export function createSlurmNode(
     program: '/usr/sbin/slurmd',
     ports: () => NODE_PORTS,
     async units(context) {
-      leftIn = stateFolder(context);
       const obstacle = obstacleOf(context);
       if (obstacle !== undefined) {
         // slurmd may be about to register, which it does once: with what the machine has then.
@@ -72,10 +69,10 @@ export function createSlurmNode(
     drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
-      [COMPLETED_HERE]: async () =>
-        leftIn === undefined ? {} : completedHere(leftIn, clock.wallClock().getTime()),
-      // An answer that is no list has the controller ask again later.
-      [LEFT_BEHIND]: async (_asker, asked) => (leftIn === undefined ? {} : leftHere(leftIn, asked)),
+      // From the state that this node had as the holder, whether it takes jobs or not.
+      [COMPLETED_HERE]: (_asker, _body, paths) =>
+        completedHere(stateFolder({ paths }), clock.wallClock().getTime()),
+      [LEFT_BEHIND]: (_asker, asked, paths) => leftHere(stateFolder({ paths }), asked),
     },
     async prepare({ paths }) {
       const folder = configFolder(paths);

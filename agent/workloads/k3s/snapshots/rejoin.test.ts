@@ -42,7 +42,7 @@ function servers(t: TestContext) {
     (asker: string) =>
     async (kind: string, wanted: readonly string[] = IDS) => {
       const asked = nodes.filter(({ id }) => wanted.includes(id));
-      return Promise.all(asked.map(({ workload }) => workload.answers?.[kind]?.(asker)));
+      return Promise.all(asked.map(({ workload, paths }) => workload.answers?.[kind]?.(asker, {}, paths)));
     };
   /** What the agent wants to run; it learns of the record first, unless it is behind. */
   const pass = async (index: number, isBehind = false): Promise<string> => {

@@ -13,7 +13,7 @@ import { scriptsAside } from './scripts.ts';
 /** For one answer, and for two. */
 const [SMALL, LARGE] = [20_000, 80_000];
 
-test('a new controller fetches the jobs that only the former one had accepted', async (t) => {
+test('a new controller fetches the jobs that only the former one had accepted, once its agent is back', async (t) => {
   const root = mkdtempSync(path.join(tmpdir(), 'slurm-left.'));
   t.after(() => rmSync(root, { recursive: true }));
   const [former, next] = [path.join(root, 'former'), path.join(root, 'next')];
@@ -31,10 +31,12 @@ test('a new controller fetches the jobs that only the former one had accepted', 
   const members = ['a', 'b'].map((id) => ({ id, status: 'alive' }));
   const ownCard = { body: Buffer.from('{"id":"a"}').toString('base64') };
   const known: Record<string, unknown> = { gossip: { members }, ownCard };
+  let refusals = 4;
   const context = {
     view: { get: (name: string) => known[name] } as unknown as View,
     ask: async (kind: string, nodes: readonly string[] = [], body?: unknown) => {
       assert.deepEqual([kind, nodes], [LEFT_BEHIND, ['b']]);
+      if (refusals-- > 0) return [];
       return [JSON.parse(JSON.stringify(await leftHere(former, body)))];
     },
   };
@@ -84,7 +86,7 @@ test('a success that only the former controller saw counts as the end of the job
   const context = {
     view: { get: () => ({ members: [{ id: 'b', status: 'alive' }] }) } as unknown as View,
     ask: async (kind: string) =>
-      kind === COMPLETED_HERE ? [await completedHere(former, Date.parse('2026-12-18T15:00:10Z'))] : [],
+      kind === COMPLETED_HERE ? [await completedHere(former, Date.parse('2026-12-18T15:00:10Z'))] : [{}],
   };
   assert.deepEqual([...(await askForAllJobs(context, 30_000)).ended], ['7']);
 });

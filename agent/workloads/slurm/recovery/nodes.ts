@@ -1,7 +1,10 @@
+import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
 import { COMPLETED_HERE, JOBS_HERE, jobsHere } from '../jobs-here.ts';
 
 const TRIES = 3;
+/** For an agent that is starting again, and refuses at once: that of the former controller often is. */
+const [PATIENCE_MS, AGAIN_MS] = [15_000, 500];
 
 /** Numbers of batch jobs, as the nodes know them. */
 export interface OnNodes {
@@ -15,16 +18,18 @@ function aliveNodes(view: RoleContext['view']): readonly string[] {
   return members.filter(({ status }) => status === 'alive').map(({ id }) => id);
 }
 
-/** Ask a node that may be busy, up to three times. @returns undefined when it does not answer */
+/** Ask a node that may be busy again and again, while gossip has it as alive. @returns undefined when it does not answer */
 export async function askPatiently(
   { ask, view }: Pick<RoleContext, 'ask' | 'view'>,
   id: string,
   kind: string,
   body?: unknown,
 ): Promise<unknown> {
-  for (let tries = 0; tries < TRIES && aliveNodes(view).includes(id); tries += 1) {
+  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  for (let tries = 1; aliveNodes(view).includes(id); tries += 1) {
     const [answer] = await ask(kind, [id], body);
-    if (answer !== undefined) return answer;
+    if (answer !== undefined || (tries >= TRIES && clock.monotonicMs() >= endMs)) return answer;
+    await clock.pause(AGAIN_MS);
   }
   return undefined;
 }
