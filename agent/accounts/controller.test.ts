@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { createAccounts, forgetAccounts } from './controller.ts';
+import { GROUP_TABLE } from './userdb.ts';
 
 const ACCOUNTS: Accounts = {
   nextId: 20_003,
@@ -84,4 +85,23 @@ test('an account with the id of a local user is left out, and ends nothing of th
   const { conditions } = await controller.reconcile(view, AbortSignal.timeout(30_000));
   assert.match(conditions?.[0]?.summary ?? '', /ben of the cluster is not on this node/);
   assert.equal(existsSync(path.join(paths.userdb, 'ben.user')), false);
+});
+
+test('an account gives neither keys nor groups to a user of that name whom an operator has recorded', async (t) => {
+  const { put, paths, folder } = makeSandbox(t);
+  put('state/identity.json', '{}');
+  put('userdb/anna.user', '{"userName":"anna","uid":5001}');
+  const userdb = path.join(folder, 'userdb');
+  const sessions = { list: async () => [], end: async () => {} };
+  const { controller } = createAccounts({ ...paths, userdb, systemAccounts: [] }, sessions);
+  const users = [{ name: 'anna', id: 20_000, keys: ['ssh-ed25519 AAAA'], groups: [27] }];
+  const known = { accounts: { ...ACCOUNTS, users }, settings: { settings: DEFAULT_SETTINGS } };
+  const view = { get: () => known as never, nudge: () => {} };
+  const { conditions } = await controller.reconcile(view, AbortSignal.timeout(30_000));
+  assert.deepEqual(
+    conditions?.map(({ code }) => code),
+    ['account.reserved'],
+  );
+  assert.deepEqual(readdirSync(userdb).sort(), ['anna.user', GROUP_TABLE]);
+  assert.doesNotMatch(readFileSync(path.join(userdb, GROUP_TABLE), 'utf8'), /anna/);
 });

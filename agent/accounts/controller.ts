@@ -9,7 +9,7 @@ import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
 import { systemNames } from './names.ts';
 import type { Sessions } from './sessions.ts';
-import { isTaken, planRecords, recordsOf, withLoginNode } from './userdb.ts';
+import { isTaken, namesOfOthers, planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
 type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts'>;
 
@@ -49,8 +49,8 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
       await files.removeLeftovers(paths.userdb);
     }
     if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
-    system = await systemNames(paths.systemAccounts);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
+    system = new Set([...(await systemNames(paths.systemAccounts)), ...namesOfOthers(found)]);
     const records = recordsOf(accounts, system, isShared);
     const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { eventually } from '../../test/cluster/waits.ts';
 import { SESSIONS } from './sessions.ts';
 
-test('all processes of an account are ended, but not those of its id in a container', async (t) => {
+test('all processes of an account are ended, but not those of its id in a container of root', async (t) => {
   if (process.getuid?.() !== 0) return t.skip('only root can become another user');
   const id = 59_999;
   const run = (argv: readonly string[]) => {
@@ -17,8 +17,9 @@ test('all processes of an account are ended, but not those of its id in a contai
   run([...asUser, 'sleep', '61']);
   run([...asUser, 'sh', '-c', 'trap "" TERM; while :; do sleep 62; done']);
   run(['unshare', '--pid', '--fork', '--kill-child', ...asUser, 'sleep', '63']);
+  run([...asUser, 'unshare', '--user', '--pid', '--fork', 'sleep', '64']);
   const running = () => spawnSync('pgrep', ['--list-full', '--uid', String(id)], { encoding: 'utf8' }).stdout;
-  await eventually('all run', () => [61, 62, 63].every((nap) => running().includes(`sleep ${nap}`)), {
+  await eventually('all run', () => [61, 62, 63, 64].every((nap) => running().includes(`sleep ${nap}`)), {
     deadlineMs: 30_000,
   });
 

@@ -96,7 +96,8 @@ test('files of others in the folder stay, also where an account has their name',
 
   chmodSync(path.join(userdb, 'anna.user-privileged'), 0o644);
   writeFileSync(path.join(userdb, 'anna.user'), '');
-  assert.equal(await apply(ACCOUNTS), 2);
+  put('userdb/anna:former.membership', '');
+  assert.equal(await apply(ACCOUNTS), 3, 'the empty files of a power cut are written again, or removed');
 
   await apply({ nextId: 20_010, users: [], groups: [] });
   assert.deepEqual(readdirSync(userdb).sort(), [

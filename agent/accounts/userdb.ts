@@ -110,12 +110,28 @@ export function planRecords(
 ): { readonly written: Records; readonly removed: readonly string[] } {
   const written = [...wanted].filter(([name, file]) => {
     const there = found.get(name);
-    // A power cut can leave a new file empty.
-    const mayWrite = there === undefined || isOurs(name, there) || ('text' in there && there.text === '');
+    const mayWrite = there === undefined || isOurs(name, there) || isEmpty(there);
     return mayWrite && !(there && isSame(there, file));
   });
-  const removed = [...found].filter(([name, file]) => !wanted.has(name) && isOurs(name, file));
+  // The name of a membership alone grants it.
+  const isLeftEmpty = (name: string, file: SmallFile) =>
+    isEmpty(file) && wanted.has(name.replace(/:.*\.membership$/, '.user'));
+  const removed = [...found].filter(
+    ([name, file]) => !wanted.has(name) && (isOurs(name, file) || isLeftEmpty(name, file)),
+  );
   return { written: new Map(written), removed: removed.map(([name]) => name) };
+}
+
+/** Names of the users and groups whose records others have put into the folder. */
+export function namesOfOthers(found: Records): readonly string[] {
+  return [...found]
+    .filter(([name, file]) => !isOurs(name, file) && !isEmpty(file))
+    .flatMap(([name]) => /^(.+)\.(?:user|group)$/.exec(name)?.[1] ?? []);
+}
+
+/** A power cut can leave a new file so. */
+function isEmpty(file: SmallFile): boolean {
+  return 'text' in file && file.text === '';
 }
 
 /** Links are those of ids, and the ids of our range are ours. */

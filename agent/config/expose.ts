@@ -12,6 +12,10 @@ export const exposeSchema = z.strictObject({
   page: port.optional().describe('port on the LAN for the status page, by HTTPS; closed when absent'),
   jupyter: port.optional().describe('port on the LAN for notebooks, by HTTPS; closed when absent'),
   'k3s-api': port.optional().describe("port on the LAN for Kubernetes' API; closed when absent"),
+  slurm: z
+    .literal('ssh')
+    .optional()
+    .describe('opens nothing: users submit jobs by SSH, which every node accepts'),
   address: z
     .string()
     .refine(isAddress, 'expected an IP address, such as 192.168.1.50 or fd00::50')

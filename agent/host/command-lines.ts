@@ -25,11 +25,20 @@ export async function commandLines(): Promise<readonly CommandLine[]> {
 /** A file of every process by its number, see proc(5); empty for one that has ended since. */
 export async function ofEveryProcess(file: string): Promise<ReadonlyMap<string, string>> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
+  return ofProcesses(pids, file);
+}
+
+/** The same for some of them. */
+export async function ofProcesses(
+  pids: readonly string[],
+  file: string,
+): Promise<ReadonlyMap<string, string>> {
   return new Map(
     await Promise.all(
       pids.map(async (pid): Promise<[string, string]> => {
         const text = readFile(`/proc/${pid}/${file}`, 'utf8').catch((error: NodeJS.ErrnoException) => {
-          if (error.code === 'ENOENT' || error.code === 'ESRCH') return '';
+          // EINVAL: of uid_map.
+          if (['ENOENT', 'ESRCH', 'EINVAL'].includes(error.code ?? '')) return '';
           throw error;
         });
         return [pid, await text];

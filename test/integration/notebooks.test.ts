@@ -17,7 +17,7 @@ import {
 } from '../cluster/notebooks/browser.ts';
 import { type Classroom, classroom, SOON, user } from '../cluster/notebooks/classroom.ts';
 import { told } from '../cluster/transcript.ts';
-import { eventually } from '../cluster/waits.ts';
+import { eventually, eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { ROOT } from '../images.ts';
 
@@ -76,7 +76,7 @@ describe('a course with notebooks', { skip }, () => {
     const [from, to] = [room.cluster.machine('node1'), room.cluster.machine('node2')];
     // Containers start none.
     await to.must(['sh', '-c', 'ssh-keygen -A && mkdir -p /run/sshd && systemd-run /usr/sbin/sshd -D']);
-    await from.must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', '/tmp/key']);
+    await from.must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-Ccourse', '-f', '/tmp/key']);
     for (const name of ['eva', 'finn']) await user(from, 'key', 'add', name, '/tmp/key.pub');
     await user(from, 'group', 'add', 'sudo', 'finn');
     const ssh = (name: string) =>
@@ -98,6 +98,29 @@ describe('a course with notebooks', { skip }, () => {
     await assert.rejects(ssh('eva'), /no active jobs/);
     await from.must(['node-agent', 'label', 'node2', 'login=yes']);
     await eventually('a login node lets her in', () => ssh('eva'), limit);
+  });
+
+  test('SSH refuses a removed key, and a disabled or removed account even with a key of its own', async () => {
+    const [from, to] = [room.cluster.machine('node1'), room.cluster.machine('node2')];
+    const ssh = (name: string) =>
+      from.must(['ssh', '-i/tmp/key', '-oBatchMode=yes', `${name}@node2`, 'true']);
+    const refuses = (name: string) =>
+      eventuallyHolds(`${name} is refused`, () => assert.rejects(ssh(name), /denied|closed/), SOON);
+    await user(from, 'key', 'remove', 'eva', 'course');
+    await refuses('eva');
+    const own = 'mkdir -p ~/.ssh && cat >~/.ssh/authorized_keys';
+    await to.must(['runuser', '-l', 'finn', '-c', own], { input: await from.readText('/tmp/key.pub') });
+    await user(from, 'key', 'remove', 'finn', 'course');
+    await eventuallyHolds(
+      'his key is gone',
+      () => assert.rejects(to.readText('/etc/userdb/finn.ssh-keys')),
+      SOON,
+    );
+    await ssh('finn');
+    await user(from, 'disable', 'finn');
+    await refuses('finn');
+    await user(from, 'remove', 'finn', '--yes');
+    await refuses('finn');
   });
 
   test('a kernel keeps its variables when the node with hub, queue and address loses power', (t) =>
