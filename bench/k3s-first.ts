@@ -5,7 +5,8 @@ import { holderOf } from '../test/cluster/leadership.ts';
 import { msUntil, type Pair, removeK3s, SOON, startByHand, withHosts } from './k3s-hosts.ts';
 import { idleUsage } from './node-usage.ts';
 
-const [SETTLED_MS, IDLE_MS] = [20_000, 60_000];
+/** In its first minute an agent still announces itself often, as in bench:idle. */
+const [SETTLED_MS, IDLE_MS] = [70_000, 90_000];
 
 /** Ms until the API is ready: from the moment that the node is in a cluster, and from the start by hand. */
 export function measureFirst(): Promise<Pair> {

@@ -15,6 +15,8 @@ export interface Limits {
   readonly startMs: number;
   /** How long an orderly stop may take. */
   readonly stopMs: number;
+  /** See `Role.isCalm`. */
+  readonly isCalm?: boolean | undefined;
 }
 
 export interface Held {

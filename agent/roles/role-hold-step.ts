@@ -21,8 +21,8 @@ const [HEALTH_MS, HEALTH_FAILURES] = [2_000, 3];
 /** Timers do not count the sleep of a machine: look at the clock this often. */
 const WATCH_MS = 250;
 
-export function newHold(pace: Pace, { startMs, stopMs }: Limits): HoldState {
-  return { state: 'idle', terms: newTerms(pace), limits: { startMs, stopMs } };
+export function newHold(pace: Pace, { startMs, stopMs, isCalm }: Limits): HoldState {
+  return { state: 'idle', terms: newTerms(pace), limits: { startMs, stopMs, isCalm } };
 }
 
 /** Whether the lease lasts, by the clock. Pure. */
@@ -42,10 +42,13 @@ export function stepHold(before: HoldState, event: HoldEvent, nowMs: number): St
 }
 
 /** When to look at the clock again. Pure. */
-export function lookAgainMs({ held, terms }: HoldState, nowMs: number): number {
+export function lookAgainMs({ held, terms, limits }: HoldState, nowMs: number): number {
   const stopMs = held && held.provenMs + terms.timing.stopAfterMs;
   const due = [held?.beat, held?.health?.checkMs, held?.ending?.result, stopMs];
-  return Math.min(nowMs + WATCH_MS, ...due.filter((ms) => typeof ms === 'number' && ms > nowMs).map(Number));
+  // A beat that is under way may fail, and must then be repeated soon.
+  const isQuiet = typeof held?.beat === 'number' && held.health !== undefined && held.ending === undefined;
+  const watchMs = limits.isCalm && isQuiet ? HEALTH_MS : WATCH_MS;
+  return Math.min(nowMs + watchMs, ...due.filter((ms) => typeof ms === 'number' && ms > nowMs).map(Number));
 }
 
 /** Undefined while the role starts, fails or stops, and while its lease changes. Pure. */

@@ -20,6 +20,7 @@ import { readRole } from './watch.ts';
 
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
+const CALM_LEASE_SECONDS = 10;
 
 interface RoleWatchDeps {
   readonly role: Role;
@@ -52,7 +53,7 @@ export interface RoleWatch {
 
 export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   const { role, clusterFacts, instance, client, time, log, effects, changed } = deps;
-  let { timing } = paceOf(clusterFacts, deps.timing);
+  let { timing } = paceOf(role, clusterFacts, deps.timing);
   const address =
     role.serviceAddress === undefined ? undefined : serviceAddress(clusterFacts.range, role.serviceAddress);
   let observation: KeyObservation | undefined;
@@ -67,13 +68,14 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     role: role.name,
     client,
     time,
-    pace: paceOf(clusterFacts, deps.timing),
+    pace: paceOf(role, clusterFacts, deps.timing),
     effects: effects(address),
     holder: { id: clusterFacts.me, ...(address === undefined ? {} : { address }) },
     instance,
     isoNow: () => clock.wallClock().toISOString(),
     startMs: role.startMs ?? 15_000,
     stopMs: role.stopMs ?? 5_000,
+    isCalm: role.isCalm,
     changed,
     ended: (reason, how) => {
       log[how === 'given-back' ? 'info' : 'warning']('role ended here', { role: role.name, reason });
@@ -111,7 +113,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     see,
     decide(now) {
       const nowMs = time.nowMs();
-      const pace = paceOf(now, deps.timing);
+      const pace = paceOf(role, now, deps.timing);
       timing = pace.timing;
       roleHold.adapt(pace);
       const may = mayRun(role, now, roleHold.state === 'idle');
@@ -147,8 +149,9 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
 }
 
 function paceOf(
+  { isCalm }: Role,
   { leaseSeconds, slack }: Pick<ClusterFacts, 'leaseSeconds' | 'slack'>,
-  timing = timingOf(leaseSeconds),
+  timing = timingOf(Math.max(leaseSeconds, isCalm ? CALM_LEASE_SECONDS : 0)),
 ): Pace {
   return { timing, slack };
 }

@@ -56,6 +56,11 @@ export interface Role extends Common {
   readonly state?: StateFolder;
   /** A workload that must run on a node before it takes the role. */
   readonly requires?: WorkloadName;
+  /**
+   * It runs no program, and little waits for a new holder. So it costs an idle node less: its lease is at least 10 s, and
+   * its holder does not watch the clock between two beats.
+   */
+  readonly isCalm?: boolean;
   /** A role that the settings do not ask for is neither taken nor shown. */
   isWanted?(settings: Settings): boolean;
   /** Before the units start; and while they run, after a restart of the agent. */

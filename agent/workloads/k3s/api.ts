@@ -24,7 +24,7 @@ import {
 } from './seats.ts';
 import { createLasting, isDown, SERVER_LABEL, summaryOf, troubleWith } from './summary.ts';
 
-const LOOK_MS = 10_000;
+const [LOOK_MS, NAMES_MS] = [10_000, 2_000];
 
 /**
  * The address of Kubernetes' API, on one of its servers that works. Its holder keeps Kubernetes' nodes and servers like
@@ -45,6 +45,8 @@ export function createK3sApi(kubeIn = createKube): Role {
     serviceAddress: API_ADDRESS,
     hostName: NAME,
     requires: SERVER,
+    // Nodes with pods choose their server themselves: see balance.ts.
+    isCalm: true,
     units: () => [],
     health: async (context) => isServerReady(context.view) || kubeOf(context).ready(),
     conditions: () => trouble,
@@ -59,7 +61,7 @@ export function createK3sApi(kubeIn = createKube): Role {
           expected(error, 'k3s.', 'etcd.');
         }
         // A machine that was installed again cannot join before its former node is removed.
-        await until(async () => namesIn(context) !== names, LOOK_MS, signal);
+        await until(async () => namesIn(context) !== names, LOOK_MS, signal, NAMES_MS);
       }
     },
   };

@@ -130,7 +130,11 @@ test('a machine has the disk rule of its group, and an empty rule is a mistake',
 test('a machine that stays silent is given up, and another host key is never awaited', async () => {
   const following = (code: string) => {
     const fail = () => Promise.reject(new OperatorError({ code, message: code }));
-    return follow({ run: fail, send: fail, inOneLogin: fail }, { logins: [MACHINE, MACHINE], mark: 'a', waitMs: -1 }, () => {});
+    return follow(
+      { run: fail, send: fail, inOneLogin: fail },
+      { logins: [MACHINE, MACHINE], mark: 'a', waitMs: -1 },
+      () => {},
+    );
   };
   await assert.rejects(following('ssh.unreachable'), { code: 'install.lost', fix: /a stick or a disc/ });
   await assert.rejects(following('ssh.host-key'), { code: 'ssh.host-key' });
