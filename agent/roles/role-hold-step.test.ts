@@ -7,8 +7,8 @@ import { lookAgainMs, newHold, steadyHold, stepHold } from './role-hold-step.ts'
 const KEY = { id: 'B', attempt: undefined, modRevision: '99', leaseMs: 10_000 };
 
 /** A hold with a lease of 10 seconds, whose effects are the test's words. */
-function roleHold() {
-  let it = newHold({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000 });
+function roleHold(isCalm = false) {
+  let it = newHold({ timing: timingOf(10), slack: 1 }, { startMs: 15_000, stopMs: 5_000, isCalm });
   const at = (nowMs: number, event: HoldEvent = { kind: 'time' }) => {
     const [next, ...actions] = stepHold(it, event, nowMs);
     it = next;
@@ -42,6 +42,17 @@ test('a role starts with its key, unless the answer to its creation was late', (
   late.at(0, { kind: 'take' });
   const actions = late.at(7_000, { kind: 'taken', fence: '7', sentMs: 0 });
   assert.deepEqual([actions, late.state()], [[{ kind: 'release', fence: '7' }], 'idle']);
+});
+
+test('the holder of a calm role sleeps until something is due, but not while a beat is under way', () => {
+  const { at, hold, lookMs } = roleHold(true);
+  hold();
+  at(20, { kind: 'started' });
+  at(30, { kind: 'health', health: true });
+  assert.equal(lookMs(30), 2_010);
+  at(2_010);
+  at(2_030);
+  assert.equal(lookMs(2_030), 2_280);
 });
 
 test('one beat follows another, and one that was lost is repeated on what it wrote', () => {
