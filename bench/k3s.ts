@@ -1,9 +1,9 @@
 /**
  * What the agent adds to a real k3s, against the same k3s started by hand on the same hosts, in one run:
  *
- *   CLUSTEROS_K3S=/path/to/k3s npm run bench:k3s [-- first|cluster]
+ *   CLUSTEROS_K3S=/path/to/k3s npm run bench:k3s [-- first|idle|cluster]
  *
- * `first`: the start of the first server, and the agent's idle processor time. `cluster`: a wiped node, and the power cut
+ * `first`: the start of the first server. `idle`: the agent's idle processor time. `cluster`: a wiped node, and the power cut
  * of a server. A kubelet sets vm.overcommit_memory, kernel.panic and kernel.panic_on_oops of this machine.
  */
 import { REAL_K3S } from '../test/cluster/k3s/files.ts';
@@ -28,6 +28,8 @@ if (wants('first')) {
   const pairs: Pair[] = [];
   for (let round = 0; round < ROUNDS; round++) pairs.push(await measureFirst());
   compare('first server ready, s', pairs, AIMS.first);
+}
+if (wants('idle')) {
   const { ours, plain } = await measureIdle();
   const figures = [ours, plain, ours - plain, AIMS.idlePercent].map((percent) => percent.toFixed(2));
   rows.push([

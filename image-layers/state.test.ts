@@ -83,6 +83,19 @@ test("the root of another image gets the machine's id, its host key and its peop
   assert.equal(next.has('etc/clusteros/new-root'), false, 'it happens once');
 });
 
+test('a disk of the earlier layout starts, and its console says to install again', (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'state.'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const script = STATE_FILES.find((file) => file.path.endsWith('/mount-state'))?.text ?? '';
+  // No partition is found there.
+  const inFolder = script.replaceAll('/sys/dev/block', folder).replaceAll('/run/issue.d', folder);
+  assert.equal(spawnSync('sh', ['-c', inFolder]).status, 0);
+  assert.match(
+    readFileSync(path.join(folder, '70-clusteros-disk.issue'), 'utf8'),
+    /no partition.*Install again/,
+  );
+});
+
 test('a disk of 8 GB as sold has room for two roots of 3 GiB and the state', () => {
   assert.ok(smallestDisk(3 * GIB) < 7.8e9);
   const { root } = diskLayout(8 * GIB, 3 * GIB);

@@ -35,9 +35,12 @@ export interface Found {
 export function seatsIn(view: Pick<View, 'get'>): Found | 'unreadable' | undefined {
   const kept = view.get('registry')?.kept?.[SERVER];
   if (kept === undefined) return undefined;
-  const seats = parseValue(seatsSchema, kept.value);
+  const seats = PARSED.getOrInsertComputed(kept, () => parseValue(seatsSchema, kept.value));
   return seats === undefined ? 'unreadable' : { seats, revision: kept.revision };
 }
+
+/** Each pass of an idle node asks several times. */
+const PARSED = new WeakMap<object, Seats | undefined>();
 
 /** Empty while there is no Kubernetes, or its record cannot be read. */
 export function serversIn(view: Pick<View, 'get'>): readonly string[] {
