@@ -45,7 +45,7 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
     if (isExpected(error, ...expected)) return;
     deps.log.error('internal error in a role', { role: role.name, reason: String(error) });
   };
-  const lease = createRoleLease({ file, address, addresses, failed });
+  const lease = createRoleLease({ file, isRead: !role.isCalm, address, addresses, failed });
   const keep = createKeep(deps.client);
   const tell = createReporting(deps.client, role.name);
   const context = (): RoleContext => ({

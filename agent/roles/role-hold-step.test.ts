@@ -51,7 +51,7 @@ test('the holder of a calm role sleeps until something is due, but not while a b
   at(30, { kind: 'health', health: true });
   assert.equal(lookMs(30), 2_010);
   at(2_010);
-  at(2_030);
+  assert.deepEqual(at(2_030), [{ kind: 'check', limitMs: 4_000 }]);
   assert.equal(lookMs(2_030), 2_280);
 });
 

@@ -44,10 +44,11 @@ export function stepHold(before: HoldState, event: HoldEvent, nowMs: number): St
 /** When to look at the clock again. Pure. */
 export function lookAgainMs({ held, terms, limits }: HoldState, nowMs: number): number {
   const stopMs = held && held.provenMs + terms.timing.stopAfterMs;
-  const due = [held?.beat, held?.health?.checkMs, held?.ending?.result, stopMs];
   // A beat that is under way may fail, and must then be repeated soon.
   const isQuiet = typeof held?.beat === 'number' && held.health !== undefined && held.ending === undefined;
-  const watchMs = limits.isCalm && isQuiet ? HEALTH_MS : WATCH_MS;
+  // Its health is checked when it wakes anyway.
+  const [watchMs, checkMs] = limits.isCalm && isQuiet ? [HEALTH_MS] : [WATCH_MS, held?.health?.checkMs];
+  const due = [held?.beat, checkMs, held?.ending?.result, stopMs];
   return Math.min(nowMs + watchMs, ...due.filter((ms) => typeof ms === 'number' && ms > nowMs).map(Number));
 }
 

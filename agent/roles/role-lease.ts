@@ -11,6 +11,8 @@ export interface ServiceAddresses {
 
 interface RoleLeaseDeps {
   readonly file: string;
+  /** Without a reader the file is not written. */
+  readonly isRead: boolean;
   readonly address: string | undefined;
   readonly addresses: ServiceAddresses;
   /** Nobody waits for what failed. @param expected codes of errors that are no fault of the program */
@@ -31,7 +33,7 @@ interface RoleLease {
   removeFile(): Promise<void>;
 }
 
-export function createRoleLease({ file, address, addresses, failed }: RoleLeaseDeps): RoleLease {
+export function createRoleLease({ file, isRead, address, addresses, failed }: RoleLeaseDeps): RoleLease {
   let [fence, endsMs] = ['0', 0];
   let hasAddress = false;
   const writing = createTurns();
@@ -41,7 +43,8 @@ export function createRoleLease({ file, address, addresses, failed }: RoleLeaseD
     writing
       .exclusive(async () => {
         // An orderly stop has the rest of the lease.
-        if (endsMs > 0) await files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644);
+        if (isRead && endsMs > 0)
+          await files.writeVolatile(file, `${JSON.stringify({ fence, endsMs })}\n`, 0o644);
       })
       // Before the start there is no folder and no reader.
       .catch((error) => failed(error, 'file.'));

@@ -89,7 +89,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   });
 
   const see = (key: SeenKey | undefined) => {
-    const isNews = roleHold.state !== 'idle' || !isBeat(observation?.key, key);
+    const isNews = (roleHold.state !== 'idle' && !role.isCalm) || !isBeat(observation?.key, key);
     observation = observe(observation, key, time.nowMs());
     former = key?.id ?? former;
     roleHold.witness(key);

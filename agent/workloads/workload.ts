@@ -57,8 +57,8 @@ export interface Role extends Common {
   /** A workload that must run on a node before it takes the role. */
   readonly requires?: WorkloadName;
   /**
-   * It runs no program, and little waits for a new holder. So it costs an idle node less: its lease is at least 10 s, and
-   * its holder does not watch the clock between two beats.
+   * It runs no program, and little waits for a new holder. So it costs an idle node less: its lease is at least 10 s, it
+   * has no lease file, and its holder sleeps between two beats. Its conditions may be 30 s old.
    */
   readonly isCalm?: boolean;
   /** A role that the settings do not ask for is neither taken nor shown. */

@@ -25,6 +25,8 @@ import {
 import { createLasting, isDown, SERVER_LABEL, summaryOf, troubleWith } from './summary.ts';
 
 const [LOOK_MS, NAMES_MS] = [10_000, 2_000];
+/** There may be thousands: while the nodes stay as they are, the pods are listed no more often. */
+const PODS_MS = 30_000;
 
 /**
  * The address of Kubernetes' API, on one of its servers that works. Its holder keeps Kubernetes' nodes and servers like
@@ -52,11 +54,16 @@ export function createK3sApi(kubeIn = createKube): Role {
     conditions: () => trouble,
     async tend(context, signal) {
       trouble = [];
+      let reported = { of: '', atMs: 0 };
       while (!signal.aborted) {
         const names = namesIn(context);
         try {
           const found = await followCluster(context, kubeOf(context));
-          if (found !== undefined) trouble = await report(context, kubeOf(context), found, lasting);
+          const now = { of: JSON.stringify([found, serversIn(context.view)]), atMs: clock.monotonicMs() };
+          if (found !== undefined && (now.of !== reported.of || now.atMs - reported.atMs >= PODS_MS)) {
+            trouble = await report(context, kubeOf(context), found, lasting);
+            reported = now;
+          }
         } catch (error) {
           expected(error, 'k3s.', 'etcd.');
         }

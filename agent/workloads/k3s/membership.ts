@@ -66,15 +66,20 @@ export function markOf({ cluster, seat = 'agent' }: Pick<Membership, 'cluster' |
 /**
  * The membership of before, when it still holds; else that to which a server invites.
  *
+ * @param before as the last pass had it, which saves a read
  * @returns undefined while no server answers
  */
 export async function membershipOf(
   { me, paths, ask }: NodeContext,
   { cluster, servers }: Seats,
+  before?: Membership,
 ): Promise<Membership | undefined> {
   const seat = servers[me];
+  const holds = (it?: Membership) => it !== undefined && markOf(it) === markOf({ cluster, seat });
+  // One with a snapshot changes on the disk when its server is ready.
+  if (holds(before) && before?.snapshot === undefined) return before;
   const known = await readMembership(paths);
-  if (known !== undefined && markOf(known) === markOf({ cluster, seat })) return known;
+  if (holds(known)) return known;
   const others = Object.keys(servers).filter((id) => id !== me);
   for (const answer of others.length === 0 ? [] : await ask(JOIN, others)) {
     const { data } = invitation.safeParse(answer);

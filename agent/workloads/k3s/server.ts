@@ -72,6 +72,7 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
     async units(context) {
       const { view, me, address, paths } = context;
       const found = seatsIn(view);
+      const before = own?.membership;
       self = me;
       own = undefined;
       if (found === undefined) return begin(context, '0');
@@ -86,7 +87,7 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
       const may = mayStart(context, 'server');
       if (may !== true) return may;
       const name = ownCardOf(view)?.name ?? '';
-      const membership = await membershipOf(context, seats);
+      const membership = await membershipOf(context, seats, before);
       if (membership === undefined) return NO_SERVER;
       own = { membership, seats, address };
       const { snapshot } = membership;
