@@ -29,7 +29,24 @@ export async function accountRows(room: Classroom): Promise<string[][]> {
       input: `\n${puts.splice(0, AT_ONCE).join('')}\n\n`,
     });
   }
-  return probe(room, 'accounts', '');
+  return [...(await probe(room, 'accounts', '')), await oneMoreRow(room)];
+}
+
+/** From the end of `user add` until the last node's `id` knows the account: its pass over all records is a part of that. */
+async function oneMoreRow({ cluster }: Classroom): Promise<string[]> {
+  const known = 'until id "$1" >/dev/null 2>&1; do sleep 0.05; done; date +%s%3N';
+  const lags: number[] = [];
+  for (const name of ['late1', 'late2', 'late3']) {
+    const [added = 0, ...seen] = await Promise.all([
+      cluster.machine('node1').must(['sh', '-c', 'node-agent user add "$1" >&2 && date +%s%3N', 'sh', name]),
+      ...cluster.machines.map((machine) => machine.must(['sh', '-c', known, 'sh', name])),
+    ]);
+    lags.push(Math.max(...seen.map(Number)) - Number(added));
+  }
+  const memory = 'grep VmRSS /proc/$(systemctl show --value --property=MainPID node-agent)/status';
+  const kib = Number(/\d+/.exec(await cluster.machine('node2').must(['sh', '-c', memory])));
+  const figure = `${median(lags)} ms; an agent has ${Math.round(kib / 1024)} MiB`;
+  return ['one more account on three nodes', figure, 'at most 5 s', verdict(Math.max(...lags) <= 5_000)];
 }
 
 export async function notebookRows(room: Classroom): Promise<string[][]> {
