@@ -31,6 +31,8 @@ export interface Paths {
   readonly userdb: string;
   /** The accounts of the system itself: passwd(5) and group(5). */
   readonly systemAccounts: readonly string[];
+  /** nsswitch.conf(5) */
+  readonly nameServices: string;
   /** What happened, one JSON object a line. */
   readonly events: string;
 }
@@ -71,6 +73,7 @@ export function pathsFrom(environment: Environment): Paths {
     hostKey: '/etc/ssh/ssh_host_ed25519_key.pub',
     userdb: from('CLUSTEROS_USERDB_DIR', '/etc/userdb'),
     systemAccounts: ['/etc/passwd', '/etc/group'],
+    nameServices: '/etc/nsswitch.conf',
     events: path.join(state, 'events.jsonl'),
   };
 }

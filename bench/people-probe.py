@@ -41,7 +41,7 @@ def until(holds):
 def accounts():
     run('ssh-keygen', '-A')
     key = Path('/root/key.pub').read_text().strip()
-    until(Path(f'/etc/userdb/student{ACCOUNTS - 1}.user').exists)
+    until(lambda: f'\nstudent{ACCOUNTS - 1}:' in run('getent', 'passwd'))
     os.makedirs('/run/sshd', exist_ok=True)
     run('/usr/sbin/sshd', '-p', '2201')
 
@@ -55,13 +55,14 @@ def accounts():
         'group': ''.join(f'{name}:x:{pwd.getpwnam(name).pw_gid}:\n' for name in names) + run('getent', 'group', 'students'),
     }
     expected = run('id', NAME)
+    assert run('getent', 'passwd').count(f'\n{NAME}:') == 1, 'it is listed once'
     os.unshare(os.CLONE_NEWNS)
     plain = os.open('/proc/self/ns/mnt', os.O_RDONLY)
     run('mount', '--make-rslave', '/')
     for name, text in tables.items():
         Path(f'/root/{name}').write_text(Path(f'/etc/{name}').read_text() + text)
         run('mount', '--bind', f'/root/{name}', f'/etc/{name}')
-    Path('/root/nsswitch.conf').write_text(Path('/etc/nsswitch.conf').read_text().replace('[SUCCESS=merge] cache', 'systemd'))
+    Path('/root/nsswitch.conf').write_text(Path('/etc/nsswitch.conf').read_text().replace('[SUCCESS=merge] cache', 'systemd').replace(' cache', ''))
     run('mount', '--bind', '/root/nsswitch.conf', '/etc/nsswitch.conf')
     run('mount', '-t', 'tmpfs', 'none', '/etc/userdb')
     Path('/etc/plain_keys').write_text(key)

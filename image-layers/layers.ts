@@ -1,3 +1,4 @@
+import { accountTables } from './account-tables.ts';
 import { accounting } from './accounting.ts';
 import { accounts } from './accounts.ts';
 import { HOST_PACKAGES, LEFT_TO_HOST } from './adopted.ts';
@@ -6,7 +7,6 @@ import { base } from './base.ts';
 import { consensus } from './consensus.ts';
 import { container } from './container.ts';
 import { gateway } from './gateway.ts';
-import { groupTable } from './group-table.ts';
 import { hardware } from './hardware.ts';
 import { home } from './home.ts';
 import { jobLogins } from './job-logins.ts';
@@ -23,7 +23,7 @@ import { virtual } from './virtual.ts';
 /** What makes a node of a system that boots. */
 const NODE = [
   accounts,
-  groupTable,
+  accountTables,
   mesh,
   consensus,
   agent,
@@ -81,4 +81,4 @@ export function adoptedLayers(
 }
 
 /** The environment of notebooks is made inside an image; name services and logins stay the decision of the machine. */
-const IMAGE_ONLY: readonly Layer[] = [base, virtual, groupTable, jupyterhub, jobLogins];
+const IMAGE_ONLY: readonly Layer[] = [base, virtual, accountTables, jupyterhub, jobLogins];

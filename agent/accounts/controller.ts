@@ -7,11 +7,11 @@ import type { Paths } from '../paths.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
-import { systemNames } from './names.ts';
+import { readsUserTable, systemNames } from './names.ts';
 import type { Sessions } from './sessions.ts';
 import { isTaken, namesOfOthers, planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
-type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts'>;
+type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts' | 'nameServices'>;
 
 interface AccountsPart {
   readonly controller: Controller;
@@ -51,7 +51,10 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
     if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
     system = new Set([...(await systemNames(paths.systemAccounts)), ...namesOfOthers(found)]);
-    const records = recordsOf(accounts, system, isShared);
+    const records = recordsOf(accounts, system, {
+      isShared,
+      hasTable: await readsUserTable(paths.nameServices),
+    });
     const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
     const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));

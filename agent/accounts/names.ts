@@ -1,3 +1,4 @@
+import * as path from 'node:path';
 import { isProgramName } from '../config/users.ts';
 import { AgentError } from '../errors.ts';
 import { files } from '../host.ts';
@@ -13,6 +14,15 @@ export async function systemNames(tables: readonly string[]): Promise<ReadonlySe
     for (const [, name = '', id = ''] of text.matchAll(/^([^:\n]+):[^:\n]*:(\d*)/gm)) names.add(name).add(id);
   }
   return names;
+}
+
+/** Whether the system looks users up in the agent's table, as the layer `account_tables` has it. @param file nsswitch.conf(5) */
+export async function readsUserTable(file: string): Promise<boolean> {
+  // A file in place of the link is somebody else's table.
+  if ((await files.look(path.join(path.dirname(file), 'passwd.cache')))?.kind !== 'other') return false;
+  return /^passwd:[^#\n]*\bcache\b/m.test(
+    (await files.readLinked(file, LIMIT))?.bytes.toString('latin1') ?? '',
+  );
 }
 
 /** @throws AgentError `account.name`, `account.reserved` */

@@ -6,7 +6,7 @@ import type { SmallFile } from '../host/small-files.ts';
 import { smallFiles } from '../host.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { GROUP_TABLE, planRecords, recordsOf } from './userdb.ts';
+import { GROUP_TABLE, planRecords, recordsOf, USER_TABLE } from './userdb.ts';
 
 const HASH = '$y$j9T$abcdefghijklmnopqrstu.$7uryFExhLbAhrpK1WytVzeNObCUVaK3VoKccP3fJEIB';
 const ACCOUNTS: Accounts = {
@@ -32,7 +32,7 @@ function fieldsOf(files: ReadonlyMap<string, SmallFile>, name: string): Record<s
 }
 
 test('an account is a record, its secrets a second one that only root may read', () => {
-  const files = recordsOf(ACCOUNTS, NONE, false);
+  const files = recordsOf(ACCOUNTS, NONE, { isShared: false });
   const { service, ...user } = fieldsOf(files, 'anna.user');
   assert.equal(service, 'org.clusteros.node-agent');
   assert.deepEqual(user, {
@@ -48,7 +48,7 @@ test('an account is a record, its secrets a second one that only root may read',
 });
 
 test('memberships name groups that exist, and a disabled account has neither key nor password', () => {
-  const files = recordsOf(ACCOUNTS, NONE, false);
+  const files = recordsOf(ACCOUNTS, NONE, { isShared: false });
   assert.deepEqual(
     [...files.keys()].filter((name) => name.endsWith('.membership')),
     ['anna:sudo.membership', 'anna:students.membership'],
@@ -62,14 +62,23 @@ test('memberships name groups that exist, and a disabled account has neither key
 });
 
 test('the table of groups has the same groups and members as the records', () => {
-  assert.deepEqual(recordsOf(ACCOUNTS, new Set(['ben']), false).get(GROUP_TABLE), {
+  assert.deepEqual(recordsOf(ACCOUNTS, new Set(['ben']), { isShared: false }).get(GROUP_TABLE), {
     text: '# org.clusteros.node-agent\nanna:x:20000:\nsudo:x:27:anna\nk3s-admin:x:877:\nstudents:x:20002:anna\n',
     mode: 0o644,
   });
 });
 
+test('with the table of users, no links of ids make the system list an account twice', () => {
+  const files = recordsOf(ACCOUNTS, new Set(['ben']), { isShared: true, hasTable: true });
+  assert.deepEqual(files.get(USER_TABLE), {
+    text: '# org.clusteros.node-agent\nanna:x:20000:20000:anna:/home/shared/anna:/bin/bash\n',
+    mode: 0o644,
+  });
+  assert.deepEqual([files.has('anna.user'), files.has('20000.user')], [true, false]);
+});
+
 test('an account or group that the system of a node has itself is left out there', () => {
-  const files = recordsOf(ACCOUNTS, new Set(['anna', 'students']), false);
+  const files = recordsOf(ACCOUNTS, new Set(['anna', 'students']), { isShared: false });
   assert.deepEqual([...files.keys()].sort(), [
     ...['20001.group', '20001.user', '20001.user-privileged'],
     ...['ben.group', 'ben.user', 'ben.user-privileged', GROUP_TABLE],
@@ -84,7 +93,7 @@ test('files of others in the folder stay, also where an account has their name',
   put('userdb/ben.user', '{"userName":"ben","uid":5001}');
   const apply = async (accounts: Accounts) => {
     const found = await smallFiles.readAll(userdb, 32_768);
-    const { written, removed } = planRecords(recordsOf(accounts, NONE, false), found);
+    const { written, removed } = planRecords(recordsOf(accounts, NONE, { isShared: false }), found);
     await smallFiles.change(userdb, written, removed);
     return written.size + removed.length;
   };
@@ -118,7 +127,10 @@ test('a thousand accounts take little processor time', async (t) => {
   }));
   const before = process.cpuUsage();
   const found = await smallFiles.readAll(userdb, 32_768);
-  const { written, removed } = planRecords(recordsOf({ ...ACCOUNTS, users }, NONE, true), found);
+  const { written, removed } = planRecords(
+    recordsOf({ ...ACCOUNTS, users }, NONE, { isShared: true }),
+    found,
+  );
   await smallFiles.change(userdb, written, removed);
   const { user, system } = process.cpuUsage(before);
   t.diagnostic(`${written.size} files, ${Math.round((user + system) / 1_000)} ms`);

@@ -12,17 +12,18 @@ type Records = ReadonlyMap<string, SmallFile>;
 
 /** Marks the records of the agent: operators may put their own into the same folder. */
 const SERVICE = 'org.clusteros.node-agent';
+const SHELL = '/bin/bash';
 const [READABLE, SECRET] = [0o644, 0o600];
 
-/**
- * @param system names and ids that the system uses itself: those accounts are left out
- * @param isShared whether the home directories are those of all nodes
- */
-export function recordsOf(
-  { users, groups }: Accounts,
-  system: ReadonlySet<string>,
-  isShared: boolean,
-): Records {
+interface Host {
+  /** Whether the home directories are those of all nodes. */
+  readonly isShared: boolean;
+  /** Whether its system reads {@link USER_TABLE}. */
+  readonly hasTable?: boolean;
+}
+
+/** @param system names and ids that the system uses itself: those accounts are left out */
+export function recordsOf({ users, groups }: Accounts, system: ReadonlySet<string>, host: Host): Records {
   const shown = groups.filter((it) => !isTaken(it, system));
   const people = users.filter((it) => !isTaken(it, system));
   const shared = [...SYSTEM_GROUPS, ...shown].map((group) => ({
@@ -34,7 +35,8 @@ export function recordsOf(
   for (const { name, id } of [...shown, ...people]) addGroup(files, name, id);
   for (const { name, members } of shared)
     for (const member of members) files.set(`${member}:${name}.membership`, record({}));
-  for (const user of people) addUser(files, user, isShared);
+  for (const user of people) addUser(files, user, host);
+  if (host.hasTable) files.set(USER_TABLE, userTableOf(people, host));
   return files;
 }
 
@@ -50,8 +52,11 @@ export function withLoginNode(records: Records): Records {
   return new Map(records).set(LOGIN_NODE, record({}));
 }
 
-/** The groups once more, as group(5), for the layer `group_table`. */
+/** The groups once more, as group(5), for the layer `account_tables`. */
 export const GROUP_TABLE = 'clusteros.group-table';
+
+/** The users once more, as passwd(5), for the same layer. */
+export const USER_TABLE = 'clusteros.user-table';
 
 /** The public keys of an account once more, as authorized_keys of sshd(8), for the same layer. */
 export function keysFileOf(name: string): string {
@@ -63,6 +68,13 @@ function tableOf(groups: readonly { name: string; id: number; members?: readonly
   return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
 }
 
+function userTableOf(people: readonly Account[], { isShared }: Host): SmallFile {
+  const lines = people.map(
+    ({ name, id }) => `${name}:x:${id}:${id}:${name}:${homeOf(name, isShared)}:${SHELL}\n`,
+  );
+  return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
+}
+
 function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number): void {
   files.set(`${groupName}.group`, record({ groupName, gid, disposition: 'regular' }));
   files.set(`${gid}.group`, { target: `${groupName}.group` });
@@ -71,7 +83,7 @@ function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number)
 function addUser(
   files: Map<string, SmallFile>,
   { name, id, keys, password, link, disabled }: Account,
-  isShared: boolean,
+  { isShared, hasTable }: Host,
 ): void {
   const secrets = disabled
     ? {}
@@ -81,13 +93,14 @@ function addUser(
       };
   const user = {
     ...{ userName: name, uid: id, gid: id, disposition: 'regular' },
-    ...{ homeDirectory: homeOf(name, isShared), shell: '/bin/bash' },
+    ...{ homeDirectory: homeOf(name, isShared), shell: SHELL },
     ...(disabled ? { locked: true } : {}),
   };
   files.set(`${name}.user`, record(user));
-  files.set(`${id}.user`, { target: `${name}.user` });
   files.set(`${name}.user-privileged`, record({ privileged: secrets }, SECRET));
-  files.set(`${id}.user-privileged`, { target: `${name}.user-privileged` });
+  // nss-systemd lists the users by these links: beside the table, `getent passwd` would show each one twice.
+  for (const kind of hasTable ? [] : ['user', 'user-privileged'])
+    files.set(`${id}.${kind}`, { target: `${name}.${kind}` });
   if (secrets.sshAuthorizedKeys !== undefined)
     files.set(keysFileOf(name), { text: `# ${SERVICE}\n${keys.join('\n')}\n`, mode: READABLE });
   // For the helper of the notebooks; systemd ignores it.

@@ -1,19 +1,20 @@
-import { GROUP_TABLE, keysFileOf } from '../agent/accounts/userdb.ts';
+import { GROUP_TABLE, keysFileOf, USER_TABLE } from '../agent/accounts/userdb.ts';
 import type { Layer } from './layer.ts';
 
 /**
  * nss-systemd (257) lists all of /etc/userdb for each lookup of a group: with 1,000 accounts `id` takes twenty times as
- * long, and `ls -l /home` pays that for each line. libnss-cache reads one file, which the agent writes with the records.
+ * long, and `ls -l /home` pays that for each line. For each user it asks systemd itself first. libnss-cache reads two
+ * tables, which the agent writes with the records.
  */
-export const groupTable: Layer = {
-  name: 'group_table',
-  summary: 'fast lookups of the groups and SSH keys of the cluster',
+export const accountTables: Layer = {
+  name: 'account_tables',
+  summary: 'fast lookups of the users, groups and SSH keys of the cluster',
   packages: { all: ['libnss-cache'] },
   files: [
     {
       path: '/etc/nsswitch.conf',
       mode: 0o644,
-      text: `passwd:    files systemd
+      text: `passwd:    files cache systemd
 group:     files [SUCCESS=merge] cache
 shadow:    files systemd
 gshadow:   files systemd
@@ -34,7 +35,10 @@ AuthorizedKeysFile /etc/userdb/${keysFileOf('%u')} .ssh/authorized_keys .ssh/aut
 `,
     },
   ],
-  links: [{ path: '/etc/group.cache', target: `userdb/${GROUP_TABLE}` }],
+  links: [
+    { path: '/etc/passwd.cache', target: `userdb/${USER_TABLE}` },
+    { path: '/etc/group.cache', target: `userdb/${GROUP_TABLE}` },
+  ],
   units: [],
   removes: [],
 };
