@@ -19,11 +19,14 @@ import {
   readMembership,
 } from './membership.ts';
 import { runsPods } from './runs-pods.ts';
-import { candidatesIn, SERVER, type Seats, seatsIn } from './seats.ts';
+import { candidatesIn, isServerReady, SERVER, type Seats, seatsIn } from './seats.ts';
 import { whyWaiting } from './waiting.ts';
 
 /** The first server may take minutes to unpack and to begin. If it never answers, another node begins. */
 const BEGINS_MS = 10 * 60_000;
+
+/** A server that was ready is asked in every third pass: its answer runs dozens of checks. Its exit is seen at once. */
+const READY_MS = 8_000;
 
 const BEGINS: Obstacle = { reason: 'no node has begun a Kubernetes yet', endedBy: 'a few seconds' };
 const NEWER: Obstacle = {
@@ -45,6 +48,8 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
   let own: { readonly membership: Membership; readonly seats: Seats; readonly address: string } | undefined;
   let awaited = { cluster: '', sinceMs: 0 };
   let self = '';
+  let readyMs = Number.NEGATIVE_INFINITY;
+  const pods = runsPods(() => own?.membership);
   const begin = createBeginning();
 
   function isAbandoned({ cluster, begun, servers }: Seats, { get }: NodeContext['view']): boolean {
@@ -58,7 +63,11 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
     name: SERVER,
     placement: 'every',
     program: K3S,
-    ...runsPods(() => own?.membership),
+    ...pods,
+    prepare(context, signal) {
+      readyMs = Number.NEGATIVE_INFINITY;
+      return pods.prepare(context, signal);
+    },
     ports: () => [
       { port: PORTS.api, protocol: 'tcp', audience: 'mesh', summary: 'API of Kubernetes', forPods: true },
       {
@@ -94,10 +103,12 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
       return [k3sUnit('server', placesIn(paths), markOf(membership), [name, address], snapshot)];
     },
     async ready(context) {
-      const { paths } = context;
+      const { paths, view } = context;
+      if (isServerReady(view) && nowMs() - readyMs < READY_MS) return true;
       kube ??= kubeIn(placesIn(paths).data);
       const answer = await kube.ready();
       if (answer === true) {
+        readyMs = nowMs();
         // It has its data by now: if they are removed, it must not begin again with older ones.
         if (own?.membership.snapshot !== undefined) {
           const { snapshot: _, ...membership } = own.membership;
