@@ -105,11 +105,13 @@ test('files of others in the folder stay, also where an account has their name',
 
   chmodSync(path.join(userdb, 'anna.user-privileged'), 0o644);
   writeFileSync(path.join(userdb, 'anna.user'), '');
-  put('userdb/anna:former.membership', '');
+  put('userdb/anna:k3s-admin.membership', '');
+  put('userdb/anna:docker.membership', '');
   assert.equal(await apply(ACCOUNTS), 3, 'the empty files of a power cut are written again, or removed');
 
   await apply({ nextId: 20_010, users: [], groups: [] });
   assert.deepEqual(readdirSync(userdb).sort(), [
+    'anna:docker.membership',
     'ben.user',
     GROUP_TABLE,
     'zoe.user',

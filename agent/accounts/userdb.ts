@@ -126,9 +126,12 @@ export function planRecords(
     const mayWrite = there === undefined || isOurs(name, there) || isEmpty(there);
     return mayWrite && !(there && isSame(there, file));
   });
-  // The name of a membership alone grants it.
-  const isLeftEmpty = (name: string, file: SmallFile) =>
-    isEmpty(file) && wanted.has(name.replace(/:.*\.membership$/, '.user'));
+  // The name of a membership alone grants it. One in a group of this machine is the operator's.
+  const isLeftEmpty = (name: string, file: SmallFile) => {
+    const [, user, group] = /^(.+):(.+)\.membership$/.exec(name) ?? [];
+    const isShared = wanted.has(`${group}.group`) || SYSTEM_GROUPS.some((it) => it.name === group);
+    return isEmpty(file) && wanted.has(`${user}.user`) && isShared;
+  };
   const removed = [...found].filter(
     ([name, file]) => !wanted.has(name) && (isOurs(name, file) || isLeftEmpty(name, file)),
   );

@@ -140,7 +140,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     client: createClusterClient(ofRoles, callMs),
   });
   const nodeWorkloads = installed(NODE_WORKLOADS);
-  const ask = askNodes(discovery.channel, store, nodeWorkloads, paths);
+  // Also those that this image lacks: the asker would wait for a node that does not answer.
+  const ask = askNodes(discovery.channel, store, NODE_WORKLOADS, paths);
   const roles = createRoles({
     states,
     client: createClusterClient(

@@ -58,7 +58,7 @@ export interface Role extends Common {
   readonly requires?: WorkloadName;
   /**
    * It runs no program, and little waits for a new holder. So it costs an idle node less: its lease is at least 10 s, it
-   * has no lease file, and its holder sleeps between two beats. Its conditions may be 30 s old.
+   * has no lease file, and its holder sleeps between two beats. Status shows its conditions up to 30 s later.
    */
   readonly isCalm?: boolean;
   /** A role that the settings do not ask for is neither taken nor shown. */

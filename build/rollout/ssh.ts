@@ -130,6 +130,11 @@ async function runOn(
   { asRoot = false, patient = false, timeoutMs, onLine }: CallOptions = {},
 ): Promise<RemoteResult> {
   if (signal.aborted) throw interrupted();
+  const stop = {
+    ...(program.whenAlone === 'end' ? { signal } : {}),
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+  };
+  using _ = connection?.endsWith(stop);
   const mark = `clusteros-${randomBytes(12).toString('hex')}`;
   const { exitCode, stdout, stderr } = await tryRun(
     [...ssh, ...(patient ? PATIENCE : []), machine.host, asRoot ? ROOT_SHELL : PLAIN_SHELL],
@@ -140,8 +145,7 @@ async function runOn(
         await write(Buffer.from(remoteText(program, mark)));
         await closed;
       },
-      ...(program.whenAlone === 'end' ? { signal } : {}),
-      ...(timeoutMs === undefined ? {} : { timeoutMs }),
+      ...stop,
       ...(onLine === undefined ? {} : { onLine: (line) => line.includes(mark) || onLine(line) }),
     },
   ).catch((error: unknown) => {
@@ -166,6 +170,7 @@ async function sendTo(
   report: (detail: Detail) => void,
 ): Promise<void> {
   if (signal.aborted) throw interrupted();
+  using _ = connection?.endsWith({ signal });
   const { exitCode, stdout, stderr } = await tryRun([...ssh, machine.host, receivingShell(sha256)], {
     env,
     signal,

@@ -138,6 +138,12 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
         await assert.rejects(run(target, cut), { code: 'ssh.lost' });
         assert.notEqual((await run(target, connection)).stdout, first);
       });
+      // It outlives the end of its input, as a sudo that hangs does.
+      const hangs = { script: 'sleep 1357', whenAlone: 'finish' } as const;
+      const late = ssh.inOneLogin(target, ({ run }) => run(target, hangs, { timeoutMs: 3_000 }));
+      await assert.rejects(late, { code: 'ssh.timeout' });
+      await running(one, hangs.script);
+      await one.run('pkill', '-f', `^${hangs.script}`);
       await ssh.inOneLogin(target, ({ run }) => run(target, connection));
       await ended(one, /^sshd.*: root@notty/);
     });

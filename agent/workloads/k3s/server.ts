@@ -25,7 +25,7 @@ import { whyWaiting } from './waiting.ts';
 /** The first server may take minutes to unpack and to begin. If it never answers, another node begins. */
 const BEGINS_MS = 10 * 60_000;
 
-/** A server that was ready is asked in every third pass: its answer runs dozens of checks. Its exit is seen at once. */
+/** Of a server that was ready, only every third pass asks again: the answer runs dozens of checks. An exit shows at once. */
 const READY_MS = 8_000;
 
 const BEGINS: Obstacle = { reason: 'no node has begun a Kubernetes yet', endedBy: 'a few seconds' };

@@ -86,7 +86,7 @@ describe('a stick', TOOLS, () => {
     assert.doesNotMatch(names, /::\/(clusteros\/cluster.key|user-data|meta-data)/);
     const install = output(['mtype', '-i', at, '::/clusteros/install.yaml'], { env });
     assert.ok(
-      install.split(/\r\n/).every((line) => line === '' || line.startsWith('#')),
+      install.split(/\r\n/).every((line) => /^(#|$|version: 1$)/.test(line)),
       install,
     );
   });

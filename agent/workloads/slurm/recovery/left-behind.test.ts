@@ -40,7 +40,7 @@ test('a new controller fetches the jobs that only the former one had accepted, o
       return [JSON.parse(JSON.stringify(await leftHere(former, body)))];
     },
   };
-  await fetchLeft(context, next, 7);
+  await fetchLeft({ ...context, recovery: t.signal }, next, 7);
   const found = await scriptsAside(next);
   assert.deepEqual(
     found.map(({ job }) => job),

@@ -2,9 +2,8 @@ import * as path from 'node:path';
 import * as z from 'zod';
 import { ownCardOf } from '../../../discovery/own-card.ts';
 import { clock, files } from '../../../host.ts';
-import type { RoleContext } from '../../workload.ts';
 import type { JobsHere } from '../jobs-here.ts';
-import { askPatiently } from './nodes.ts';
+import { type Asking, askPatiently } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { addAside, readEnded, type Script, scriptsIn } from './scripts.ts';
 
@@ -69,8 +68,6 @@ async function readFiles({ job, folder }: Script): Promise<Left> {
   const whole: Left = { job, ...Object.fromEntries(read) };
   return JSON.stringify(whole).length < PAGE_BYTES ? whole : { job };
 }
-
-type Asking = Pick<RoleContext, 'ask' | 'view'>;
 
 /** Nodes that did not answer during a recovery: one of them may be the former holder. */
 export interface Unasked {

@@ -18,18 +18,29 @@ function aliveNodes(view: RoleContext['view']): readonly string[] {
   return members.filter(({ status }) => status === 'alive').map(({ id }) => id);
 }
 
-/** Ask a node that may be busy again and again, while gossip has it as alive. @returns undefined when it does not answer */
+export interface Asking extends Pick<RoleContext, 'ask' | 'view'> {
+  /** Of a recovery, which waits for nodes that do not answer. Without it each has three tries. */
+  readonly recovery?: AbortSignal;
+}
+
+/**
+ * Ask a node that may be busy again and again, while gossip has it as alive.
+ *
+ * @returns undefined when it does not answer
+ * @throws the reason of the signal
+ */
 export async function askPatiently(
-  { ask, view }: Pick<RoleContext, 'ask' | 'view'>,
+  { ask, view, recovery }: Asking,
   id: string,
   kind: string,
   body?: unknown,
 ): Promise<unknown> {
-  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  const endMs = clock.monotonicMs() + (recovery === undefined ? 0 : PATIENCE_MS);
   for (let tries = 1; aliveNodes(view).includes(id); tries += 1) {
     const [answer] = await ask(kind, [id], body);
     if (answer !== undefined || (tries >= TRIES && clock.monotonicMs() >= endMs)) return answer;
-    await clock.pause(AGAIN_MS);
+    if (recovery !== undefined) await clock.pause(AGAIN_MS, recovery);
+    recovery?.throwIfAborted();
   }
   return undefined;
 }
@@ -39,10 +50,7 @@ export async function askPatiently(
  *
  * @param withinMs older ends do not count: the job may run again since, because its user wants it
  */
-export async function askForAllJobs(
-  context: Pick<RoleContext, 'ask' | 'view'>,
-  withinMs: number,
-): Promise<OnNodes> {
+export async function askForAllJobs(context: Asking, withinMs: number): Promise<OnNodes> {
   const ids = aliveNodes(context.view);
   const asked = [JOBS_HERE, COMPLETED_HERE].flatMap((kind) =>
     ids.map((id) => askPatiently(context, id, kind)),

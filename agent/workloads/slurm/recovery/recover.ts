@@ -48,10 +48,11 @@ export async function recover(
 ): Promise<Unasked | undefined> {
   const config = configFile(context.paths);
   const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
+  const asking = { ...context, recovery: signal };
   // At once: this controller hears of all exits from here on.
   const takenMs = Date.parse(crash.takenAt) || 0;
   const ageMs = takenMs === 0 ? 0 : clock.wallClock().getTime() - takenMs;
-  const onNodes = await askForAllJobs(context, Math.max(0, ageMs) + STATE_AGE_S * 1_000);
+  const onNodes = await askForAllJobs(asking, Math.max(0, ageMs) + STATE_AGE_S * 1_000);
   // What follows copes with one that does not answer in time.
   await until(async () => (await ask('scontrol', 'ping')) !== undefined, ANSWER_MS, signal);
   // Nodes that start as well wait for a report.
@@ -61,7 +62,7 @@ export async function recover(
   if (shown === undefined) throw noAnswer();
   const queue = queuedIn(shown);
   const { lastJob } = crash;
-  const unasked = lastJob === undefined ? undefined : await fetchLeft(context, stateFolder, lastJob);
+  const unasked = lastJob === undefined ? undefined : await fetchLeft(asking, stateFolder, lastJob);
   const before = await readLost(stateFolder);
   const scripts = await scriptsAside(stateFolder);
   const log = await readEnded(stateFolder);
