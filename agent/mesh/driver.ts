@@ -7,7 +7,8 @@ export type Driver = 'kernel' | 'wireguard-go';
 
 const PROGRAM = '/usr/bin/wireguard-go';
 const TUN = '/dev/net/tun';
-const APPEAR_MS = 10_000;
+/** With a tenth of a processor wireguard-go takes ten seconds, and each new start begins from nothing. */
+const APPEAR_MS = 30_000;
 const STOP_MS = 5_000;
 
 interface DriverDeps {
@@ -75,12 +76,13 @@ async function startProgram({ name, units }: DriverDeps): Promise<void> {
 
 async function appeared({ name, units, signal }: DriverDeps): Promise<Interface> {
   const deadline = clock.monotonicMs() + APPEAR_MS;
-  for (;;) {
+  // Each look starts a program, which takes the processor from the awaited one.
+  for (let pauseMs = 50; ; pauseMs = Math.min(pauseMs * 1.5, 2_000)) {
     const found = await look(name, signal);
     if (found !== undefined) return found;
     const unit = await units.observe('wireguard');
     if (unit.state !== 'running' || clock.monotonicMs() > deadline) throw notAppeared(name, unit.lastLines);
-    await clock.pause(50, signal);
+    await clock.pause(pauseMs, signal);
   }
 }
 

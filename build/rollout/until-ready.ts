@@ -10,6 +10,8 @@ const ANSWER_LIMIT_MS = 60_000;
 const READY_LIMIT_MS = 300_000;
 /** The agent retries what fails. */
 const REPAIR_LIMIT_MS = 60_000;
+/** As many fill that time on an idle machine. An overloaded one takes longer for each, and for its repair. */
+const REPAIR_ASKS = 6;
 const ASK_MS = 500;
 /** The machine itself waits up to ten seconds: each login costs it more than that. */
 const STATUS_WHEN_READY = `
@@ -32,15 +34,17 @@ async function statusBy(script: string, ssh: Ssh, machine: Machine): Promise<Age
 /** Until the node is a member of its cluster, or says why not. @throws OperatorError `node.*`, `ssh.*` */
 export async function untilReady(ssh: Ssh, machine: Machine, report: (text: string) => void): Promise<void> {
   const sinceMs = clock.monotonicMs();
-  let wellMs = sinceMs;
+  let [wellMs, unwell] = [sinceMs, 0];
   report('waiting until it is ready');
   for (;;) {
     const status = await statusBy(STATUS_WHEN_READY, ssh, machine);
     if (status.state === 'ready') return;
     report(status.conditions?.[0]?.summary ?? status.state);
     const nowMs = clock.monotonicMs();
-    if (['starting', 'waiting'].includes(status.state)) wellMs = nowMs;
-    if (nowMs - sinceMs > READY_LIMIT_MS || nowMs - wellMs > REPAIR_LIMIT_MS) throw notReady(status);
+    unwell += 1;
+    if (['starting', 'waiting'].includes(status.state)) [wellMs, unwell] = [nowMs, 0];
+    const isBroken = nowMs - wellMs > REPAIR_LIMIT_MS && unwell >= REPAIR_ASKS;
+    if (nowMs - sinceMs > READY_LIMIT_MS || isBroken) throw notReady(status);
     await clock.pause(ASK_MS);
   }
 }
