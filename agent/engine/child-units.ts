@@ -27,6 +27,9 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
   const recordOf = (name: UnitName) => path.join(folder, `${name}.json`);
   const logOf = (name: UnitName) => path.join(run, 'log', `${name}.log`);
 
+  /** While its process lives, a record does not change. */
+  const seen = new Map<UnitName, Record>();
+
   async function load(name: UnitName): Promise<Record | undefined> {
     const found = await files.readLimited(recordOf(name), RECORD_BYTES);
     if (found === undefined) return undefined;
@@ -90,11 +93,14 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
     },
 
     async observe(name, more) {
-      const record = await load(name);
-      const runs = record !== undefined && children.isRunning(record);
+      const known = seen.get(name);
+      const lives = known !== undefined && children.isRunning(known);
+      const record = lives ? known : await load(name);
+      const runs = lives || (record !== undefined && children.isRunning(record));
       const lastLines = runs && more === undefined ? [] : await logs.lastLines(logOf(name), 20);
       if (record === undefined) return { state: 'stopped', lastLines };
       if (runs) {
+        seen.set(name, record);
         return { state: 'running', pid: record.pid, configDigest: record.configDigest, lastLines };
       }
       const end = ends.get(name);
