@@ -7,15 +7,21 @@ import { type AgentStatus, freshIn, PRINT_STATUS } from '../docker/agents.ts';
 /** Each fact begins with a line that starts with the record separator; a program that is missing says nothing. */
 export const FACT = `fact() { name=$1; shift; printf '\\036%s\\n' "$name"; "$@" 2>/dev/null; }`;
 
-export const FACTS_SCRIPT = `
+/** Those that matter of a machine that is a node already. */
+export const NODE_FACTS = `
 ${FACT}
-fact hostname uname -n
 fact arch uname -m
 fact release cat /etc/os-release
+fact init cat /proc/1/comm
+fact agent sh -c 'command -v node-agent'
+fact status sh -c '${PRINT_STATUS.join(' ')} || sudo -n ${PRINT_STATUS.join(' ')}'
+`;
+
+export const OTHER_FACTS = `
+fact hostname uname -n
 fact memory cat /proc/meminfo
 fact processors nproc
 fact machine cat /etc/machine-id /proc/sys/kernel/random/boot_id
-fact init cat /proc/1/comm
 fact container systemd-detect-virt --container
 fact uefi ls -d /sys/firmware/efi
 fact secureboot sh -c 'od -An -t u1 -j 4 -N 1 /sys/firmware/efi/efivars/SecureBoot-*'
@@ -27,10 +33,10 @@ fact free df -P -k /var
 fact addresses ip -4 -o address show
 fact routes ip -4 route show
 fact root sh -c '[ "$(id -u)" = 0 ] || sudo -n true && echo yes'
-fact agent sh -c 'command -v node-agent'
-fact status sh -c '${PRINT_STATUS.join(' ')} || sudo -n ${PRINT_STATUS.join(' ')}'
 fact time date +%s
 `;
+
+export const FACTS_SCRIPT = NODE_FACTS + OTHER_FACTS;
 
 /** A file system that lsblk does not know, as in a container, is in use nevertheless. */
 const part = { fstype: z.string().nullish(), label: z.string().nullish(), mountpoint: z.string().nullish() };

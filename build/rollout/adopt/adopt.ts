@@ -7,7 +7,7 @@ import type { Detail } from '../../progress.ts';
 import { AGENT_FACT } from '../agent/scripts.ts';
 import { ON_TRIAL } from '../agent/trial.ts';
 import { type NewAgent, updateAgent } from '../agent/update.ts';
-import { FACTS_SCRIPT, type Facts, factsIn, sayingsIn } from '../facts.ts';
+import { type Facts, factsIn, NODE_FACTS, OTHER_FACTS, sayingsIn } from '../facts.ts';
 import type { Machine } from '../machine.ts';
 import { type Offer, offering, takenOf } from '../offer.ts';
 import type { RemoteResult, Ssh } from '../ssh.ts';
@@ -34,10 +34,13 @@ export interface Adopted {
   readonly changes?: Changes;
 }
 
-const LOOK_SCRIPT = `${FACTS_SCRIPT}
-fact adopted dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE}
+/** The other facts are twenty programs, in each rollout with nothing to do. */
+const LOOK_SCRIPT = `${NODE_FACTS}
+adopted=$(dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE} 2>/dev/null)
+fact adopted echo "$adopted"
 ${AGENT_FACT}
-`;
+[ "\${adopted% *}" != installed ] || exit 0
+${OTHER_FACTS}`;
 const LOOK_LIMIT_MS = 60_000;
 /** apt may fetch its lists, by a slow line. */
 const EXAMINE_LIMIT_MS = 300_000;
