@@ -19,7 +19,7 @@ const NOT_A_LAN =
 
 /** Writes `links`: the interfaces that lead to a LAN, looked at every two seconds. */
 export function linksController(deps: { readonly interfaces?: () => readonly Interface[] } = {}): Controller {
-  const interfaces = deps.interfaces ?? gateway.interfaces;
+  const interfaces = deps.interfaces ?? (() => gateway.interfaces(NOT_A_LAN));
   return {
     name: 'links',
     inputs: ['facts'],

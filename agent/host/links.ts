@@ -21,8 +21,12 @@ export interface Interface {
 /** Flags of an interface, if.h */
 const IFF_MULTICAST = 0x1000;
 
-/** All interfaces that are up and have an address, by name. */
-export function interfaces(): Interface[] {
+/**
+ * All interfaces that are up and have an address, by name.
+ *
+ * @param unused names of those that count as without multicast, which saves two reads for each pod of a node
+ */
+export function interfaces(unused: RegExp): Interface[] {
   const numbers = interfaceNumbers();
   return Object.entries(os.networkInterfaces())
     .map(([name, list = []]) => ({
@@ -30,7 +34,7 @@ export function interfaces(): Interface[] {
       index: numbers.get(name) ?? 0,
       mac: list[0]?.mac ?? '00:00:00:00:00:00',
       internal: list.every(({ internal }) => internal),
-      multicast: isMulticast(name, list[0]?.mac),
+      multicast: !unused.test(name) && isMulticast(name, list[0]?.mac),
       addresses: list.map(({ family, address, cidr }) => ({
         family,
         address,
