@@ -1,4 +1,3 @@
-import { keysFileOf } from '../agent/accounts/userdb.ts';
 import { HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
 import { HOME_RUN, HOME_SERVER_FILES, homeUnit } from './home-server.ts';
 import type { Layer, LayerFile } from './layer.ts';
@@ -163,7 +162,8 @@ exit 0
     path: '/etc/ssh/sshd_config.d/15-clusteros-home.conf',
     mode: 0o644,
     text: `# sshd would wait for a silent server: it reads the files of users of this node only, and asks for those of others.
-AuthorizedKeysFile /etc/userdb/${keysFileOf('%u')} /home/%u/.ssh/authorized_keys
+# Not even the file of an account in /etc/userdb: for each file that exists, StrictModes resolves the home directory.
+AuthorizedKeysFile /home/%u/.ssh/authorized_keys
 AuthorizedKeysCommand /usr/lib/clusteros/account-keys %u %h
 AuthorizedKeysCommandUser root
 `,
