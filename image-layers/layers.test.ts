@@ -174,6 +174,14 @@ test('every file ends with a newline, and has no tabs or trailing blanks', () =>
   }
 });
 
+// OpenSSH resolves the home directory of the user for each file of keys that exists: safe_path in misc.c.
+test('with shared homes, sshd reads no file of keys that an account of the cluster has', () => {
+  const [first] = ALL_LAYERS.flatMap((layer) => layer.files)
+    .filter((file) => file.path.includes('/sshd_config.d/') && /^AuthorizedKeysFile/m.test(file.text))
+    .toSorted((one, other) => (one.path < other.path ? -1 : 1));
+  assert.match(first?.text ?? '', /^AuthorizedKeysFile \/home\/%u\/\S+$/m);
+});
+
 test('no unit is both wanted and masked, and each has its target', () => {
   for (const { name, units } of ALL_LAYERS)
     assert.deepEqual(duplicates(units.map(({ unit }) => unit)), [], name);
