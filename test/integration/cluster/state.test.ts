@@ -52,6 +52,10 @@ test("the next holder has the last one's data, after a power cut or a move", asy
     await second.must(['rm', '-r', path.join(second.paths.state, FOLDER, 'hash.1/job.1')]);
     await first.powerOn();
     await second.until('the first one has a copy again', isKept(2, 3), 60_000);
+    // A copy can arrive before gossip has the node back, and no role moves to a failed one.
+    const isBack = ({ members }: StatusDocument) =>
+      members?.some(({ name, status }) => name === first.name && status === 'alive') === true;
+    await second.until('gossip has the first one again', isBack, 60_000);
     await second.must(['node-agent', 'role', 'move', 'page', first.name], MOVE);
     await first.until('its units start on the restored state', hasBegun, 30_000);
     assert.equal(await read(first, 'job_state'), 'two jobs');
