@@ -12,6 +12,7 @@ import { withSsh } from '../../build/rollout/ssh.ts';
 import { waitFor } from '../../qemu/wait.ts';
 import { installAgent } from '../cluster/agent-bundle.ts';
 import { runWell } from '../cluster/namespaces/programs.ts';
+import { eventually } from '../cluster/waits.ts';
 import { cli, eventsIn } from '../images.ts';
 import { type SshHost, startHost } from '../ssh/hosts.ts';
 
@@ -145,7 +146,11 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
       await running(one, hangs.script);
       await one.run('pkill', '-f', `^${hangs.script}`);
       await ssh.inOneLogin(target, ({ run }) => run(target, connection));
-      await ended(one, /^sshd.*: root@notty/);
+      await eventually(
+        'no connection is left',
+        async () => !/^sshd.*: root@notty/m.test(await commandsOn(one)),
+        { deadlineMs: 60_000 },
+      );
     });
   });
 
@@ -249,17 +254,14 @@ async function silentPort(t: TestContext): Promise<number> {
 const commandsOn = (host: SshHost) => host.run('ps', '-eo', 'args');
 
 const running = (host: SshHost, command: string, times = 1) => seen(host, command, times);
-const ended = (host: SshHost, command: string | RegExp) => seen(host, command, 0);
+const ended = (host: SshHost, command: string) => seen(host, command, 0);
 
-async function seen(host: SshHost, command: string | RegExp, times: number): Promise<void> {
+async function seen(host: SshHost, command: string, times: number): Promise<void> {
   await waitFor(
     `${command} to run ${times} times`,
     async () => {
       const saw = await commandsOn(host);
-      return saw
-        .split('\n')
-        .filter((line) => (typeof command === 'string' ? line === command : command.test(line))).length ===
-        times
+      return saw.split('\n').filter((line) => line === command).length === times
         ? { done: true, value: undefined }
         : { done: false, saw };
     },

@@ -1,10 +1,25 @@
 import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, rmdirSync } from 'node:fs';
 import * as path from 'node:path';
-import { test } from 'node:test';
-import { clock } from '../../host.ts';
+import { type TestContext, test } from 'node:test';
+import { eventually } from '../../../test/cluster/waits.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { createJobsHere } from './jobs-here.ts';
+
+const SOON = { deadlineMs: 10_000, everyMs: 10 };
+
+/** An empty one, on a node without processes. */
+async function watchedSpool(t: TestContext) {
+  const folder = makeSandbox(t).paths.run;
+  mkdirSync(folder, { recursive: true });
+  const jobs = createJobsHere(
+    folder,
+    () => 0,
+    async () => [],
+  );
+  await jobs.watch();
+  return { folder, jobs };
+}
 
 test('a job that ends while a node looks at its processes is reported as ended', async (t) => {
   const folder = makeSandbox(t).paths.run;
@@ -25,43 +40,22 @@ test('a job that ends while a node looks at its processes is reported as ended',
 });
 
 test('a job that came and went before its node looked is reported as ended', async (t) => {
-  const folder = makeSandbox(t).paths.run;
-  mkdirSync(folder, { recursive: true });
-  const jobs = createJobsHere(
-    folder,
-    () => 0,
-    async () => [],
-  );
-  await jobs.watch();
+  const { folder, jobs } = await watchedSpool(t);
   mkdirSync(path.join(folder, 'job00018'));
   rmdirSync(path.join(folder, 'job00018'));
-  const deadline = AbortSignal.timeout(10_000);
-  while ((await jobs.answer()).ended.length === 0) {
-    deadline.throwIfAborted();
-    await clock.pause(10);
-  }
+  await eventually('a job has ended', async () => (await jobs.answer()).ended.length > 0, SOON);
   assert.deepEqual((await jobs.answer()).ended, [['18', 0]]);
 });
 
 // slurmd 24.11 sets the mode of its folder at each start, and SIGHUP makes it start again.
 test('a short job right after a restart of slurmd is reported as ended', async (t) => {
-  const folder = makeSandbox(t).paths.run;
-  mkdirSync(folder, { recursive: true });
-  const jobs = createJobsHere(
-    folder,
-    () => 0,
-    async () => [],
-  );
-  await jobs.watch();
-  const deadline = AbortSignal.timeout(10_000);
+  const { folder, jobs } = await watchedSpool(t);
   for (const job of ['26', '27']) {
     chmodSync(folder, 0o755);
     mkdirSync(path.join(folder, `job000${job}`));
     rmdirSync(path.join(folder, `job000${job}`));
-    while (!(await jobs.answer()).ended.some(([ended]) => ended === job)) {
-      deadline.throwIfAborted();
-      await clock.pause(10);
-    }
+    const hasEnded = async () => (await jobs.answer()).ended.some(([ended]) => ended === job);
+    await eventually(`job ${job} has ended`, hasEnded, SOON);
   }
 });
 
