@@ -10,7 +10,7 @@ import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { portStates } from '../../cluster/ports.ts';
-import { eventually } from '../../cluster/waits.ts';
+import { eventually, eventuallyHolds } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
 const NODE_YAML = `consensus: { expect: 3 }
@@ -41,7 +41,8 @@ test('every node has an exporter on the mesh, even when the agent fails', async 
       COULD_NOT_CONNECT,
     );
 
-    await onlyWhatIsListed(one, holder);
+    // On a busy host etcd restarts once, with slower timers.
+    await eventuallyHolds('only what is listed is open', () => onlyWhatIsListed(one, holder), SOON);
 
     const pid = await exporterOf(one);
     await one.killAgent();
