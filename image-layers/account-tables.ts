@@ -1,4 +1,4 @@
-import { GROUP_TABLE, keysFileOf, USER_TABLE } from '../agent/accounts/userdb.ts';
+import { GROUP_INDEX, GROUP_TABLE, keysFileOf, USER_TABLE } from '../agent/accounts/userdb.ts';
 import type { Layer } from './layer.ts';
 
 /**
@@ -38,6 +38,7 @@ AuthorizedKeysFile /etc/userdb/${keysFileOf('%u')} .ssh/authorized_keys .ssh/aut
   links: [
     { path: '/etc/passwd.cache', target: `userdb/${USER_TABLE}` },
     { path: '/etc/group.cache', target: `userdb/${GROUP_TABLE}` },
+    { path: '/etc/group.cache.ixgid', target: `userdb/${GROUP_INDEX}` },
   ],
   units: [],
   removes: [],

@@ -6,7 +6,7 @@ import type { SmallFile } from '../host/small-files.ts';
 import { smallFiles } from '../host.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { GROUP_TABLE, planRecords, recordsOf, USER_TABLE } from './userdb.ts';
+import { GROUP_INDEX, GROUP_TABLE, planRecords, recordsOf, USER_TABLE } from './userdb.ts';
 
 const HASH = '$y$j9T$abcdefghijklmnopqrstu.$7uryFExhLbAhrpK1WytVzeNObCUVaK3VoKccP3fJEIB';
 const ACCOUNTS: Accounts = {
@@ -66,6 +66,27 @@ test('the table of groups has the same groups and members as the records', () =>
     text: '# org.clusteros.node-agent\nanna:x:20000:\nsudo:x:27:anna\nk3s-admin:x:877:\nstudents:x:20002:anna\n',
     mode: 0o644,
   });
+});
+
+test('the index leads to the line of each group, and is never beside another table', () => {
+  const host = { isShared: false, hasTable: true };
+  const files = recordsOf(ACCOUNTS, NONE, host);
+  const [table, index] = [files.get(GROUP_TABLE), files.get(GROUP_INDEX)];
+  assert.ok(table && 'text' in table && index && 'text' in index);
+  assert.match(index.text, /^(.{31}\n)+$/);
+  assert.deepEqual(
+    [...index.text.matchAll(/^(\d+)\0(\d+)\0/gm)].map(
+      ([, id, at]) => `${id} ${table.text.slice(Number(at)).split(':')[0]}`,
+    ),
+    ['20000 anna', '20001 ben', '20002 students', '27 sudo', '877 k3s-admin'],
+  );
+  assert.deepEqual(planRecords(files, files), { written: new Map(), removed: [] });
+
+  // The last line gets longer: no place in the index changes.
+  const users = ACCOUNTS.users.map((user) => ({ ...user, groups: [...user.groups, 20_002] }));
+  const { written, removed } = planRecords(recordsOf({ ...ACCOUNTS, users }, NONE, host), files);
+  assert.deepEqual(removed, [GROUP_INDEX]);
+  assert.deepEqual([...written.keys()].slice(0, 2), [GROUP_TABLE, GROUP_INDEX]);
 });
 
 test('with the table of users, no links of ids make the system list an account twice', () => {

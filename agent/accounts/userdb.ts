@@ -31,7 +31,9 @@ export function recordsOf({ users, groups }: Accounts, system: ReadonlySet<strin
     members: people.filter((user) => user.groups.includes(group.id)).map(({ name }) => name),
   }));
   // First: an account must not appear without its groups. Long lines come last, where few lookups read them.
-  const files = new Map([[GROUP_TABLE, tableOf([...people, ...shared])]]);
+  const groupTable = tableOf([...people, ...shared]);
+  const files = new Map<string, SmallFile>([[GROUP_TABLE, groupTable]]);
+  if (host.hasTable) files.set(GROUP_INDEX, indexOf(groupTable));
   for (const { name, id } of [...shown, ...people]) addGroup(files, name, id);
   for (const { name, members } of shared)
     for (const member of members) files.set(`${member}:${name}.membership`, record({}));
@@ -55,6 +57,9 @@ export function withLoginNode(records: Records): Records {
 /** The groups once more, as group(5), for the layer `account_tables`. */
 export const GROUP_TABLE = 'clusteros.group-table';
 
+/** Where each id is in {@link GROUP_TABLE}. Without it libnss-cache makes a system call for each line that it passes. */
+export const GROUP_INDEX = 'clusteros.group-index';
+
 /** The users once more, as passwd(5), for the same layer. */
 export const USER_TABLE = 'clusteros.user-table';
 
@@ -63,9 +68,20 @@ export function keysFileOf(name: string): string {
   return `${name}.ssh-keys`;
 }
 
-function tableOf(groups: readonly { name: string; id: number; members?: readonly string[] }[]): SmallFile {
+function tableOf(groups: readonly { name: string; id: number; members?: readonly string[] }[]) {
   const lines = groups.map(({ name, id, members = [] }) => `${name}:x:${id}:${members.join()}\n`);
   return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
+}
+
+/**
+ * Lines of one length, sorted: the id and its byte in the table, each followed by NUL. The first line is found by no id.
+ *
+ * Source: libnss-cache 0.22, nss_cache.c, `_nss_cache_bsearch2`.
+ */
+function indexOf({ text }: { readonly text: string }): SmallFile {
+  const places = [...text.matchAll(/^[^:\n]+:x:(\d+):/gm)].map(({ 1: id, index }) => `${id}\0${index}`);
+  const lines = [`# ${SERVICE}`, ...places.sort()].map((line) => `${line.padEnd(31, '\0')}\n`);
+  return { text: lines.join(''), mode: READABLE };
 }
 
 function userTableOf(people: readonly Account[], { isShared }: Host): SmallFile {
@@ -116,15 +132,18 @@ function record(fields: object, mode = READABLE): SmallFile {
   return { text: `${JSON.stringify({ service: SERVICE, ...fields })}\n`, mode };
 }
 
-/** What makes the folder hold the wanted records, and what others have put there. */
+/** What makes the folder hold the wanted records, and what others have put there: first removed, then written. */
 export function planRecords(
   wanted: Records,
   found: Records,
 ): { readonly written: Records; readonly removed: readonly string[] } {
-  const written = [...wanted].filter(([name, file]) => {
+  const differs = (name: string) => !isSame(found.get(name), wanted.get(name));
+  // It goes before its table changes: libnss-cache tells an outdated index only by the second of its last change.
+  const isOutdated = (name: string) => name === GROUP_INDEX && differs(GROUP_TABLE);
+  const written = [...wanted].filter(([name]) => {
     const there = found.get(name);
     const mayWrite = there === undefined || isOurs(name, there) || isEmpty(there);
-    return mayWrite && !(there && isSame(there, file));
+    return mayWrite && (differs(name) || isOutdated(name));
   });
   // The name of a membership alone grants it. One in a group of this machine is the operator's.
   const isLeftEmpty = (name: string, file: SmallFile) => {
@@ -133,7 +152,8 @@ export function planRecords(
     return isEmpty(file) && wanted.has(`${user}.user`) && isShared;
   };
   const removed = [...found].filter(
-    ([name, file]) => !wanted.has(name) && (isOurs(name, file) || isLeftEmpty(name, file)),
+    ([name, file]) =>
+      isOutdated(name) || (!wanted.has(name) && (isOurs(name, file) || isLeftEmpty(name, file))),
   );
   return { written: new Map(written), removed: removed.map(([name]) => name) };
 }
@@ -157,7 +177,8 @@ function isOurs(name: string, file: SmallFile): boolean {
   return id >= ACCOUNT_IDS.first && id <= ACCOUNT_IDS.last;
 }
 
-function isSame(a: SmallFile, b: SmallFile): boolean {
+function isSame(a: SmallFile | undefined, b: SmallFile | undefined): boolean {
+  if (a === undefined || b === undefined) return false;
   if ('text' in a) return 'text' in b && a.text === b.text && a.mode === b.mode;
   return 'target' in b && a.target === b.target;
 }
