@@ -1,7 +1,8 @@
 /** The minimum work for an artifact: the usual tools, from the same bytes. */
 import { existsSync, rmSync } from 'node:fs';
 import * as path from 'node:path';
-import { SQUASHFS_OPTIONS } from '../build/assemble/live/squashfs.ts';
+import { BLOCK_SIZE } from '../build/assemble/squashfs/tables.ts';
+import { LEVEL } from '../build/assemble/squashfs/write.ts';
 import type { Target } from '../build/definition/plan.ts';
 import { run } from '../build/host.ts';
 
@@ -14,7 +15,8 @@ interface Floor {
   readonly digest: () => Promise<void>;
 }
 
-const SQUASHFS = ['-noappend', '-quiet', '-no-progress', ...SQUASHFS_OPTIONS];
+const AS_OURS = ['-comp', 'zstd', '-Xcompression-level', String(LEVEL), '-b', String(BLOCK_SIZE)];
+const SQUASHFS = ['-noappend', '-quiet', '-no-progress', ...AS_OURS];
 
 /**
  * @param image one of our artifacts, whose content is unpacked beforehand

@@ -2,7 +2,7 @@
  * A disk or file system image as a list of what is where, so that no image is ever written twice: the file
  * system says where its blocks go, the partition table shifts them, the qcow2 writer reads them once.
  */
-import type { files } from '../host.ts';
+import { type files, thisMachine } from '../host.ts';
 import { WindowReader } from './window-reader.ts';
 
 /** Bytes from memory or from a part of an open file. Everything outside all segments reads as zeros. */
@@ -25,6 +25,22 @@ export interface DiskImage {
   readonly size: number;
   /** Sorted by offset; they never overlap. */
   readonly segments: readonly Segment[];
+}
+
+/** Bytes of an image that are handled together. */
+export const PIECE = 2 * 1024 * 1024;
+/** Who reads and writes keeps no more than eight busy. */
+export const THREADS = Math.min(8, thisMachine.availableParallelism());
+
+export interface Piece {
+  /** Bytes from the start of the image. */
+  readonly offset: number;
+  readonly bytes: Buffer;
+}
+
+/** An image of these bytes. */
+export function imageOf(bytes: Uint8Array): DiskImage {
+  return inOrder(bytes.length, [{ offset: 0, length: bytes.length, source: bytes }]);
 }
 
 /** The same segments, moved by `by` bytes. */
@@ -77,6 +93,28 @@ export async function* chunks(
     bytes.fill(0, filled);
     yield { index, bytes };
   }
+}
+
+/**
+ * Walk an image in pieces of {@link PIECE} bytes of shared memory, without those that no segment touches.
+ *
+ * @param take the next ones come before it has resolved, which it does when it needs the bytes no more
+ */
+export async function eachPiece(image: DiskImage, take: (piece: Piece) => Promise<void>): Promise<void> {
+  const underWay: { readonly bytes: Buffer; readonly taken: Promise<void> }[] = [];
+  let free: Buffer | undefined;
+  const place = () => free ?? Buffer.from(new SharedArrayBuffer(PIECE));
+  for await (const { index, bytes } of chunks(image, PIECE, place)) {
+    const offset = index * PIECE;
+    const taken = take({ offset, bytes: bytes.subarray(0, image.size - offset) });
+    // It is thrown where it is awaited.
+    taken.catch(() => {});
+    underWay.push({ bytes, taken });
+    const oldest = underWay.length > 3 * THREADS ? underWay.shift() : undefined;
+    await oldest?.taken;
+    free = oldest?.bytes;
+  }
+  await Promise.all(underWay.map(({ taken }) => taken));
 }
 
 /** All bytes of an image whose data is already in memory. */

@@ -3,7 +3,7 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
 /** A thread that answers requests, in their order. */
 interface Thread<Question, Answer> {
   /** @throws what the thread has failed with, also when it failed at an earlier question */
-  ask(question: Question, transfer?: readonly ArrayBuffer[]): Promise<Answer>;
+  ask(question: Question): Promise<Answer>;
   /** What it does not answer. */
   tell(question: Question): void;
   /** Resolves when it has ended, however. */
@@ -46,13 +46,13 @@ export function startThread<Question, Said, Answer>(
   });
   return {
     ended: ended.promise,
-    ask(question, transfer = []) {
+    ask(question) {
       const asked = Promise.withResolvers<Answer>();
       // If several fail together, the first is reported.
       asked.promise.catch(() => {});
       if (failed === undefined) {
         waiting.push(asked);
-        worker.postMessage(question, [...transfer]);
+        worker.postMessage(question);
       } else asked.reject(failed);
       return asked.promise;
     },

@@ -34,7 +34,8 @@ export class WindowReader {
       if (isOutside) await this.#slide(from);
       const offset = from - this.#start;
       const count = Math.min(length - done, this.#length - offset);
-      into.set(this.#window.subarray(offset, offset + count), at + done);
+      // `set` copies into shared memory byte by byte, unless both sides are aligned.
+      this.#window.copy(into, at + done, offset, offset + count);
       done += count;
     }
   }

@@ -1,9 +1,20 @@
 import type { files } from '../host.ts';
 
-/** All of the bytes: a single write may take fewer. */
-export async function writeAt(file: files.FileHandle, bytes: Buffer, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
-    const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done);
+/** All of the bytes, part after part: a single write may take fewer. @returns how many they are */
+export async function writeAt(
+  file: files.FileHandle,
+  bytes: Uint8Array | readonly Uint8Array[],
+  position: number,
+): Promise<number> {
+  let done = 0;
+  for (let left = [bytes].flat(); left.length > 0; ) {
+    let { bytesWritten } = await file.writev(left, position + done);
     done += bytesWritten;
+    left = left.flatMap((part) => {
+      const rest = part.subarray(bytesWritten);
+      bytesWritten -= part.length - rest.length;
+      return rest.length > 0 ? [rest] : [];
+    });
   }
+  return done;
 }

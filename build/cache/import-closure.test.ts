@@ -9,7 +9,7 @@ test("the assembler's key covers its imports from other folders, including threa
     'build/assemble/usb/usb-image.ts',
     'build/flash/bmap.ts',
     'agent/media/gpt.ts',
-    'build/assemble/disk/zstd-thread.ts',
+    'build/assemble/zstd-thread.ts',
     'build/assemble/usb/zstd-file-thread.ts',
   ])
     assert.ok(closure.includes(file), `${file} is not in ${closure.join(' ')}`);

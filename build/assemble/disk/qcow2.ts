@@ -7,9 +7,9 @@
  */
 
 import type { files } from '../../host.ts';
-import { chunks, type DiskImage, isZero } from '../segments.ts';
+import { type DiskImage, eachPiece } from '../segments.ts';
 import { writeAt } from '../write-at.ts';
-import { startZstdThreads } from './zstd-threads.ts';
+import { withZstdThreads } from '../zstd-threads.ts';
 
 const CLUSTER_BITS = 16;
 const CLUSTER = 1 << CLUSTER_BITS;
@@ -19,8 +19,6 @@ const COMPRESSED = 1n << 62n;
 const COPIED = 1n << 63n;
 /** Position of the sector count in the descriptor of a compressed cluster. */
 const COUNT_SHIFT = BigInt(62 - (CLUSTER_BITS - 8));
-/** Clusters that go to a thread together. */
-const BATCH = 16;
 
 export interface Qcow2Options {
   /** zstd level, 1 to 19. */
@@ -44,24 +42,32 @@ export async function writeQcow2(
   const l1Clusters = Math.ceil((l1Length * 8) / CLUSTER);
   const dataStart = l1Offset + l1Clusters * CLUSTER;
   let at = dataStart;
-  const out = new Appender(file, at);
 
-  const keep = async (index: number, frame: Buffer) => {
+  const note = (index: number, frame: Buffer) => {
     const table = l2Tables.get(Math.floor(index / ENTRIES)) ?? new BigUint64Array(ENTRIES);
     l2Tables.set(Math.floor(index / ENTRIES), table);
     // A cluster that zstd cannot make smaller still goes in as a frame: a few bytes more, one kind of entry less.
     const sectors = Math.floor((at + frame.length - 1) / SECTOR) - Math.floor(at / SECTOR);
     table[index % ENTRIES] = COMPRESSED | (BigInt(sectors) << COUNT_SHIFT) | BigInt(at);
-    await out.append(frame);
     at += frame.length;
   };
-  for await (const { index, frame } of compressed(image, options)) {
-    await keep(index, frame);
-    if (index % 1024 === 0) options.onProgress?.(index * CLUSTER, size);
-  }
+  await withZstdThreads({ blockSize: CLUSTER, level: options.level }, (compress) =>
+    eachPiece({ ...image, size }, (piece) =>
+      compress(piece, async (clusters) => {
+        options.signal?.throwIfAborted();
+        const from = at;
+        for (const { index, frame } of clusters) note(index, frame);
+        await writeAt(
+          file,
+          clusters.map(({ frame }) => frame),
+          from,
+        );
+        options.onProgress?.(piece.offset, size);
+      }),
+    ),
+  );
   options.onProgress?.(size, size);
   const data = { start: dataStart, end: at };
-  await out.end();
 
   at = Math.ceil(at / CLUSTER) * CLUSTER;
   const l1 = new BigUint64Array(l1Length);
@@ -75,43 +81,6 @@ export async function writeQcow2(
   await writeAt(file, header(size, l1Length, l1Offset, end), 0);
   await file.truncate(end.size);
   return end.size;
-}
-
-/** All clusters that hold anything, in their order, each as a zstd frame. */
-async function* compressed(image: DiskImage, { level, signal }: Qcow2Options) {
-  const threads = startZstdThreads();
-  const pending: { readonly indexes: readonly number[]; readonly frames: Promise<Buffer[]> }[] = [];
-  const first = async () => {
-    const { indexes = [], frames } = pending.shift() ?? {};
-    return (await (frames ?? [])).map((frame, at) => ({ index: indexes[at] ?? 0, frame }));
-  };
-  try {
-    for await (const { indexes, blocks } of batches(image)) {
-      signal?.throwIfAborted();
-      pending.push({ indexes, frames: threads.compress({ blocks, blockSize: CLUSTER, level }) });
-      if (pending.length >= threads.room) yield* await first();
-    }
-    while (pending.length > 0) yield* await first();
-  } finally {
-    await threads.close();
-  }
-}
-
-/** Clusters that hold anything, several together. */
-async function* batches(image: DiskImage): AsyncGenerator<{ indexes: number[]; blocks: ArrayBuffer }> {
-  let indexes: number[] = [];
-  let blocks = new ArrayBuffer(BATCH * CLUSTER);
-  // A cluster of zeros leaves its place to the next one.
-  const place = () => Buffer.from(blocks, indexes.length * CLUSTER, CLUSTER);
-  for await (const { index, bytes } of chunks(image, CLUSTER, place)) {
-    if (isZero(bytes)) continue;
-    indexes.push(index);
-    if (indexes.length < BATCH) continue;
-    yield { indexes, blocks };
-    indexes = [];
-    blocks = new ArrayBuffer(BATCH * CLUSTER);
-  }
-  if (indexes.length > 0) yield { indexes, blocks: blocks.slice(0, indexes.length * CLUSTER) };
 }
 
 interface Refcounts {
@@ -182,33 +151,6 @@ function header(size: number, l1Length: number, l1Offset: number, refcounts: Ref
   bytes.writeUInt32BE(112, 100);
   bytes.writeUInt8(1, 104);
   return bytes;
-}
-
-/** Collects small pieces to large writes. */
-class Appender {
-  readonly #file: files.FileHandle;
-  #at: number;
-  #parts: Buffer[] = [];
-  #length = 0;
-
-  constructor(file: files.FileHandle, start: number) {
-    this.#file = file;
-    this.#at = start;
-  }
-
-  async append(bytes: Buffer): Promise<void> {
-    this.#parts.push(bytes);
-    this.#length += bytes.length;
-    if (this.#length >= 4 * 1024 * 1024) await this.end();
-  }
-
-  async end(): Promise<void> {
-    const bytes = Buffer.concat(this.#parts);
-    await writeAt(this.#file, bytes, this.#at);
-    this.#at += bytes.length;
-    this.#parts = [];
-    this.#length = 0;
-  }
 }
 
 /** A copy in the byte order of the format. */

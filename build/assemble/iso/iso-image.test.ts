@@ -7,7 +7,7 @@ import { EPOCH, freshFolder, needs, output } from '../testing/images.ts';
 import { chance, liveOptions } from '../testing/live.ts';
 import { assembleIso, discLabel, isoArgv } from './iso-image.ts';
 
-const TOOLS = needs('mksquashfs', 'xorriso', 'mkfs.vfat', 'mcopy', 'sfdisk');
+const TOOLS = needs('xorriso', 'mkfs.vfat', 'mcopy', 'sfdisk');
 
 async function makeDisc(t: TestContext): Promise<{ place: string; file: string }> {
   const place = freshFolder(t);

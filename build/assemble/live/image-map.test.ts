@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { inOrder, type Segment } from '../segments.ts';
-import { cellsOf, mapImage, type Stretch } from './image-map.ts';
+import { mapImage, type Stretch } from './image-map.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -32,12 +32,12 @@ test('only ranges with data are mapped', async () => {
   );
   assert.deepEqual(
     pieces.map(({ offset }) => offset),
-    [0, 20 * MIB],
+    [0, 20 * MIB, 40 * MIB],
   );
 });
 
 test('requested zeros are mapped, even far from any segment', async () => {
-  const { ranges, pieces } = await map(
+  const { ranges } = await map(
     64 * MIB,
     [at(0, 10)],
     [
@@ -53,7 +53,7 @@ test('requested zeros are mapped, even far from any segment', async () => {
       [63 * MIB, MIB],
     ],
   );
-  assert.ok(pieces[1]?.bytes.every((byte) => byte === 0));
+  assert.equal(ranges[2]?.sha256, createHash('sha256').update(Buffer.alloc(MIB)).digest('hex'));
 });
 
 test('a range has its digest, at most 16 MiB, and ends with the image', async () => {
@@ -76,22 +76,8 @@ test('a range has its digest, at most 16 MiB, and ends with the image', async ()
   );
 });
 
-test('stretches are mapped as whole cells, joined where they touch, up to the end of the image', () => {
-  const stretches = [
-    { from: 300 * KIB, to: 301 * KIB },
-    { from: 10, to: 70 * KIB },
-    { from: 100 * KIB, to: 110 * KIB },
-    { from: MIB - 1, to: MIB + 5 },
-  ];
-  assert.deepEqual(cellsOf(MIB + 5, stretches), [
-    { from: 0, to: 128 * KIB },
-    { from: 256 * KIB, to: 320 * KIB },
-    { from: MIB - 64 * KIB, to: MIB + 5 },
-  ]);
-});
-
 test('a chunk stays intact until it is consumed', async () => {
-  const size = 20 * MIB;
+  const size = 40 * MIB;
   const source = Buffer.alloc(size);
   for (let at = 0; at < size; at += 4096) source.writeUInt32LE(at + 1, at);
   const taken = Buffer.alloc(size);

@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import type { BlockMap, BlockRange } from '../../../agent/media/block-map.ts';
-import { chunks, type DiskImage, isZero } from '../segments.ts';
+import { type DiskImage, eachPiece, isZero, type Piece } from '../segments.ts';
 
 /** What is mapped or not as a whole. */
 const CELL = 64 * 1024;
-const CHUNK = 4 * 1024 * 1024;
+const EMPTY = Buffer.alloc(CELL);
 /** The longest range: errors name the range, so it must not be too long. */
 const LONGEST = 16 * 1024 * 1024;
 
@@ -18,18 +18,11 @@ export interface Stretch {
   readonly to: number;
 }
 
-export interface Piece {
-  /** Bytes from the start of the image. Pieces come in order. */
-  readonly offset: number;
-  readonly bytes: Buffer;
-}
-
 /**
  * Walk an image once.
  *
  * @param zeros stretches that must be written although they hold nothing: tables that a file system reads
- * @param take gets every piece that is mapped, the next ones maybe before it has resolved; it resolves when it needs
- *   the bytes no more
+ * @param take as for {@link eachPiece}
  */
 export async function mapImage(
   image: DiskImage,
@@ -37,75 +30,22 @@ export async function mapImage(
   take: (piece: Piece) => Promise<void>,
 ): Promise<BlockMap> {
   const ranges = new RangeList();
-  const wanted = wantedChunks(image.size, zeros);
-  const filled = (index: number, bytes: Buffer): Promise<unknown> => {
-    const taken: Promise<void>[] = [];
-    const start = index * CHUNK;
-    const end = Math.min(start + CHUNK, image.size);
-    for (let offset = start; offset < end; ) {
-      const mapped = isMapped(offset);
-      let to = offset;
-      while (to < end && isMapped(to) === mapped) to += CELL;
-      to = Math.min(to, end);
-      if (mapped) {
-        const piece = bytes.subarray(offset - start, to - start);
-        ranges.add(offset, piece);
-        taken.push(take({ offset, bytes: piece }));
-      }
-      offset = to;
-    }
-    const all = Promise.all(taken);
-    // It is thrown where it is awaited.
-    all.catch(() => {});
-    return all;
-    function isMapped(at: number): boolean {
-      const cell = bytes.subarray(at - start, Math.min(at + CELL, end) - start);
-      return zeros.some(({ from, to }) => from < at + CELL && to > at) || !isZero(cell);
+  let mapped = 0;
+  /** Go on to the end of these bytes; before them the image has nothing. */
+  const map = ({ offset, bytes }: Piece) => {
+    for (; mapped < offset + bytes.length; mapped += CELL) {
+      const at = mapped - offset;
+      const cell = at < 0 ? EMPTY.subarray(0, image.size - mapped) : bytes.subarray(at, at + CELL);
+      const isWanted = zeros.some(({ from, to }) => from < mapped + CELL && to > mapped);
+      if (isWanted || (at >= 0 && !isZero(cell))) ranges.add(mapped, cell);
     }
   };
-  // Shared, so that a thread may take from them.
-  const place = () => Buffer.from(new SharedArrayBuffer(CHUNK));
-  const empty = place();
-  let [filling, resting] = [place(), place()];
-  let before: Promise<unknown> = Promise.resolve();
-  for await (const { index, bytes } of chunks(image, CHUNK, () => filling)) {
-    while ((wanted[0] ?? Number.POSITIVE_INFINITY) < index) await filled(wanted.shift() as number, empty);
-    if (wanted[0] === index) wanted.shift();
-    const now = filled(index, bytes);
-    // The next chunk comes where the one before this was.
-    await before;
-    before = now;
-    [filling, resting] = [resting, filling];
-  }
-  await before;
-  for (const index of wanted) await filled(index, empty);
+  await eachPiece(image, (piece) => {
+    map(piece);
+    return take(piece);
+  });
+  map({ offset: image.size, bytes: Buffer.alloc(0) });
   return { size: image.size, ranges: ranges.end() };
-}
-
-/**
- * The stretches as what is mapped for them: whole cells, joined, in order. Pure.
- *
- * @param size bytes of the image, in which the last one ends
- */
-export function cellsOf(size: number, stretches: readonly Stretch[]): Stretch[] {
-  const joined: { from: number; to: number }[] = [];
-  for (const stretch of stretches.toSorted((one, other) => one.from - other.from)) {
-    const from = Math.floor(stretch.from / CELL) * CELL;
-    const to = Math.min(Math.ceil(stretch.to / CELL) * CELL, size);
-    const last = joined.at(-1);
-    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
-    else joined.push({ from, to });
-  }
-  return joined;
-}
-
-/** Chunks that hold a stretch, in order. */
-function wantedChunks(size: number, zeros: readonly Stretch[]): number[] {
-  const found = new Set<number>();
-  for (const { from, to } of zeros) {
-    for (let at = Math.floor(from / CHUNK); at * CHUNK < Math.min(to, size); at++) found.add(at);
-  }
-  return [...found].sort((one, other) => one - other);
 }
 
 /** Joins neighbours, up to {@link LONGEST} bytes. */

@@ -6,11 +6,10 @@ import { freshFolder, needs, node } from '../testing/images.ts';
 import { liveOptions } from '../testing/live.ts';
 import { LIVE_PROGRAMS, liveSquashfs } from './squashfs.ts';
 
-test('an error of mksquashfs shows its own output', needs(...LIVE_PROGRAMS), async (t) => {
+test('a full disk is reported as such', needs(...LIVE_PROGRAMS), async (t) => {
   const options = liveOptions(freshFolder(t), 'usb');
-  const taken = path.join(options.workFolder, `live-${options.ids.disk}.squashfs.part`);
-  await fs.mkdir(path.join(taken, 'something'), { recursive: true });
-  await assert.rejects(liveSquashfs(options), { code: 'command.failed', message: /^mksquashfs failed/ });
+  await fs.symlink('/dev/full', path.join(options.workFolder, `live-${options.ids.disk}.squashfs.part`));
+  await assert.rejects(liveSquashfs(options), { code: 'disk.full', exit: 'storage' });
 });
 
 test('a truncated source is reported and leaves no squashfs', needs(...LIVE_PROGRAMS), async (t) => {

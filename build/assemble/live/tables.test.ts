@@ -3,6 +3,7 @@ import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { buildExt4 } from '../ext4/build.ts';
+import { wholeImage } from '../segments.ts';
 import { EPOCH, file, folder, freshFolder, needs, output } from '../testing/images.ts';
 import { chance } from '../testing/live.ts';
 import { mapImage } from './image-map.ts';
@@ -26,9 +27,10 @@ test('an ext4 written by its map is clean on a used disk', needs('e2fsck', 'dump
     }
   }
   await disk.truncate(size);
-  const map = await mapImage(image, ext4Tables(image), async ({ offset, bytes }) => {
-    await disk.write(bytes, 0, bytes.length, offset);
-  });
+  const map = await mapImage(image, ext4Tables(image), async () => {});
+  const whole = await wholeImage(image);
+  for (const { offset, length } of map.ranges)
+    await disk.write(whole.subarray(offset, offset + length), 0, length, offset);
   await disk.close();
   output(['e2fsck', '-f', '-n', name]);
   const written = map.ranges.reduce((sum, { length }) => sum + length, 0);

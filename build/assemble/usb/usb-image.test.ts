@@ -11,7 +11,7 @@ import { freshFolder, needs, output } from '../testing/images.ts';
 import { chance, liveOptions } from '../testing/live.ts';
 import { assembleUsb, bmapOf } from './usb-image.ts';
 
-const TOOLS = needs('mksquashfs', 'unsquashfs', 'mkfs.vfat', 'mcopy', 'mdir', 'zstd', 'sfdisk', 'e2fsck');
+const TOOLS = needs('unsquashfs', 'mkfs.vfat', 'mcopy', 'mdir', 'zstd', 'sfdisk', 'e2fsck');
 const MIB = 2 ** 20;
 
 async function makeStick(place: string) {

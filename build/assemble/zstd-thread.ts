@@ -1,0 +1,28 @@
+/** A thread of {@link import('./zstd-threads.ts')}. It answers each task with the lengths of its frames. */
+import { parentPort } from 'node:worker_threads';
+import { constants, zstdCompressSync } from 'node:zlib';
+
+export interface Task {
+  readonly blocks: readonly Uint8Array[];
+  /** Shared memory for their frames, one behind the other. */
+  readonly into: Uint8Array;
+  /** zstd level, 1 to 19. */
+  readonly level: number;
+}
+
+parentPort?.on('message', (task: Task) => parentPort?.postMessage(compress(task)));
+
+function compress({ blocks, into, level }: Task): number[] {
+  let at = 0;
+  return blocks.map((block) => {
+    const frame = zstdCompressSync(block, {
+      params: { [constants.ZSTD_c_compressionLevel]: level },
+      // Knowing the size, zstd sets up small tables instead of several MiB: twice as fast.
+      pledgedSrcSize: block.length,
+      // Room for all of it, whatever it holds (zstd.h, ZSTD_COMPRESSBOUND).
+      chunkSize: block.length + (block.length >> 8) + 128,
+    });
+    at += frame.copy(into, at);
+    return frame.length;
+  });
+}
