@@ -71,6 +71,11 @@ export interface MachineSpec {
   readonly consoleLog: string;
   /** Free places for NVMe drives that are plugged in while it runs, on the buses `hot0`, `hot1`, ... */
   readonly hotPlaces?: number | undefined;
+  /**
+   * Without KVM: while it computes, its clock advances a nanosecond for each instruction. Its programs then meet their own
+   * deadlines however slow the emulation is, and its time of day falls behind. Source: qemu(1), `-icount`.
+   */
+  readonly countsInstructions?: boolean | undefined;
 }
 
 /**
@@ -86,6 +91,7 @@ export function qemuArgv(spec: MachineSpec): string[] {
     ...['-name', `guest=${quote(spec.name)}`, '-nodefaults', '-no-user-config', '-display', 'none'],
     ...['-machine', `q35,smm=${spec.flash?.smm ? 'on' : 'off'},vmport=off`],
     ...acceleration(spec.accel),
+    ...(spec.accel === 'tcg' && spec.countsInstructions ? ['-icount', 'shift=0'] : []),
     ...['-smp', String(spec.cpus), '-m', `${spec.memoryMiB}M`],
     // A screen, for screendump; the guest's console is the serial port.
     ...['-device', 'VGA,vgamem_mb=16'],

@@ -30,6 +30,8 @@ export interface MachineOptions {
   readonly network?: readonly NetworkRequest[];
   readonly kernel?: MachineSpec['kernel'];
   readonly hotPlaces?: number | undefined;
+  /** See {@link MachineSpec.countsInstructions}; default false. */
+  readonly countsInstructions?: boolean | undefined;
   /** Where the disks live. A private folder that goes with the machine unless given. */
   readonly folder?: string | undefined;
 }
@@ -64,6 +66,7 @@ export async function createMachine(options: MachineOptions): Promise<Machine> {
       disks: options.seed === undefined ? disks : [...disks, seedDisk(options.seed)],
       throwAway: options.throwAway,
       hotPlaces: options.hotPlaces,
+      countsInstructions: options.countsInstructions,
       nics: await Promise.all((options.network ?? []).map((each, index) => nicOf(options.name, each, index))),
       sockets: { qmp: meetings.qmp.path, console: meetings.console.path, agent: meetings.agent.path },
       consoleLog: path.join(folder, 'console.log'),

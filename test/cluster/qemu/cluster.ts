@@ -4,9 +4,9 @@ import { files } from '../../../build/host.ts';
 import { createSwitch, type Switch } from '../../../qemu/network.ts';
 import { testImage } from '../../images.ts';
 import type { Capability, Cluster, Machine, MachineOptions } from '../machines.ts';
-import { createQemuMachine, type QemuMachine } from './machine.ts';
+import { createQemuMachine, type QemuMachine, type QemuMachineOptions } from './machine.ts';
 
-export interface QemuOptions extends Pick<MachineOptions, 'seed'> {
+export interface QemuOptions extends Pick<QemuMachineOptions, 'seed' | 'hardware'> {
   /** How many to begin with, all from one image and one seed. */
   readonly machines: number;
   /** Our image of Debian 13, built if need be, unless given. It must stay as it is while the machines live. */
@@ -44,6 +44,7 @@ export async function createQemuCluster(options: QemuOptions): Promise<QemuClust
       folder: path.join(folder, name),
       port: await net.plug(name),
       seed: wanted.seed ?? seed,
+      hardware: options.hardware,
     });
     machines.push(machine);
     return machine;

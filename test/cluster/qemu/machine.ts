@@ -1,7 +1,7 @@
 import * as path from 'node:path';
 import { clock, files } from '../../../build/host.ts';
 import { waitUntilBooted } from '../../../qemu/booted.ts';
-import type { Machine as Hardware } from '../../../qemu/machine.ts';
+import type { Machine as Hardware, MachineOptions } from '../../../qemu/machine.ts';
 import { makeOverlay } from '../../../qemu/prepare.ts';
 import { makeNode } from '../../nodes.ts';
 import type { Machine, Seed } from '../machines.ts';
@@ -18,12 +18,13 @@ export interface QemuMachine extends Machine {
   dispose(): Promise<void>;
 }
 
-interface QemuMachineOptions {
+export interface QemuMachineOptions {
   readonly name: string;
   readonly image: string;
   readonly folder: string;
   readonly port: { readonly socket: string };
   readonly seed?: Seed | undefined;
+  readonly hardware?: Pick<MachineOptions, 'memoryMiB' | 'countsInstructions'> | undefined;
 }
 
 /** The card on the cluster's Ethernet, as QEMU calls it; the first one is user networking. */
@@ -40,6 +41,7 @@ export async function createQemuMachine(options: QemuMachineOptions): Promise<Qe
   await files.makeFolder(folder, 0o700);
   await writeSeed(options.seed ?? {}, seedFile);
   const hardware = await makeNode({
+    ...options.hardware,
     name,
     image,
     folder,
