@@ -5,14 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { chooseAccelerator } from '../../qemu/accel.ts';
-import {
-  bootsWithoutNas,
-  jobSurvives,
-  OUTAGES,
-  onlyOwnersEnter,
-  timedLogins,
-} from '../cluster/home/outages.ts';
+import { bootsWithoutNas, jobSurvives, OUTAGES, onlyOwnersEnter } from '../cluster/home/outages.ts';
 import { pairOptions, shareHomes } from '../cluster/home/pair.ts';
 import { homesMove, limitsHold, snapshotsRotate } from '../cluster/home/storage.ts';
 import { withMachines } from '../cluster/qemu/with-machines.ts';
@@ -20,13 +13,15 @@ import { told } from '../cluster/transcript.ts';
 import { depth } from '../depth.ts';
 
 const LOGIN_MS = 5_000;
+/** Without KVM the times are then those of a machine with one processor and 10^9 instructions a second. */
+const hardware = { countsInstructions: true };
 
 test('two machines share their home directories', {
   skip: depth('shared home directories fail, fill up and move, on two emulated machines', 15),
 }, async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'cos-home-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  await withMachines(t, await pairOptions(folder), async (cluster) => {
+  await withMachines(t, { ...(await pairOptions(folder)), hardware }, async (cluster) => {
     const pair = await shareHomes(cluster);
     let isBroken = false;
     const step = (name: string, scenario: () => Promise<void>) =>
@@ -44,12 +39,9 @@ test('two machines share their home directories', {
         loginsMs.push(...(await jobSurvives(pair, outage)));
       });
     }
-    await t.test('none of those logins took more than 5 s, beyond what emulation costs', async (t) => {
-      const usualMs = await timedLogins(pair.client, 4, /nfs/);
-      t.diagnostic(`by su and SSH in turn, ms: ${loginsMs.join(' ')}; with the server: ${usualMs.join(' ')}`);
-      // Without KVM a login takes seconds also while the server answers.
-      const emulationMs = (await chooseAccelerator()).accel === 'kvm' ? 0 : Math.max(...usualMs);
-      assert.ok(loginsMs.length > 0 && Math.max(...loginsMs) <= LOGIN_MS + emulationMs);
+    await t.test('none of those logins took more than 5 s', (t) => {
+      t.diagnostic(`by su and SSH in turn, ms: ${loginsMs.join(' ')}`);
+      assert.ok(loginsMs.length > 0 && Math.max(...loginsMs) <= LOGIN_MS);
     });
     await step('full home directories leave room for etcd, and status asks for a backup', () =>
       limitsHold(pair),

@@ -53,12 +53,12 @@ export async function onlyOwnersEnter({ server, client }: Pair): Promise<void> {
 }
 
 /** By su and SSH in turn. @returns ms of each */
-export async function timedLogins(client: Pair['client'], count: number, sees: RegExp): Promise<number[]> {
+async function temporaryLogins(client: Pair['client'], count: number): Promise<number[]> {
   const tookMs: number[] = [];
   while (tookMs.length < count) {
-    const beganMs = performance.now();
-    assert.match(await login(client, tookMs.length % 2 === 0 ? 'su' : 'ssh'), sees);
-    tookMs.push(Math.round(performance.now() - beganMs));
+    const seen = await login(client, tookMs.length % 2 === 0 ? 'su' : 'ssh');
+    assert.match(seen, TEMPORARY);
+    tookMs.push(Math.round(1000 * Number(seen.trim().split('\n').at(-1))));
   }
   return tookMs;
 }
@@ -77,7 +77,7 @@ export async function jobSurvives(pair: Pair, outage: Outage): Promise<number[]>
   await eventually('the job writes', async () => (await confirmed()) > 3, IN_TIME);
   await outage.begin(pair);
 
-  const tookMs = await timedLogins(client, 10, TEMPORARY);
+  const tookMs = await temporaryLogins(client, 10);
   await client.must(['sudo', '--user=anna', 'true']);
   await shows(client, 'home.silent');
   assert.match(await client.must(['node-agent', 'status']), /home\.silent/);

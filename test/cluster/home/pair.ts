@@ -79,10 +79,11 @@ export function asUser(name: string, ...argv: string[]): string[] {
 
 const SSH = ['ssh', '-T', '-i', '/root/key', '-o', 'StrictHostKeyChecking=no', 'anna@127.0.0.1'];
 
-/** @returns what anna sees, and the type of file system of her home directory */
+/** @returns what anna sees, the type of file system of her home directory, and a last line with the machine's own seconds */
 export function login(machine: Machine, by: 'su' | 'ssh' = 'su'): Promise<string> {
   const input = 'stat --file-system --format=%T .\n';
-  return machine.must(by === 'ssh' ? SSH : ['su', '--login', 'anna'], { input });
+  const timed = ['bash', '-c', 'TIMEFORMAT=%R; { time "$@" 2>&3; } 3>&2 2>&1', 'bash'];
+  return machine.must([...timed, ...(by === 'ssh' ? SSH : ['su', '--login', 'anna'])], { input });
 }
 
 export async function logsInOn(machine: Machine, type: RegExp, by?: 'ssh'): Promise<void> {
