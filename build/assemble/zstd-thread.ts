@@ -1,22 +1,21 @@
 /** A thread of {@link import('./zstd-threads.ts')}. It answers each task with the lengths of its frames. */
 import { parentPort } from 'node:worker_threads';
-import { constants, zstdCompressSync } from 'node:zlib';
+import { type ZstdOptions, zstdCompressSync } from 'node:zlib';
 
 export interface Task {
   readonly blocks: readonly Uint8Array[];
   /** Shared memory for their frames, one behind the other. */
   readonly into: Uint8Array;
-  /** zstd level, 1 to 19. */
-  readonly level: number;
+  readonly params: NonNullable<ZstdOptions['params']>;
 }
 
 parentPort?.on('message', (task: Task) => parentPort?.postMessage(compress(task)));
 
-function compress({ blocks, into, level }: Task): number[] {
+function compress({ blocks, into, params }: Task): number[] {
   let at = 0;
   return blocks.map((block) => {
     const frame = zstdCompressSync(block, {
-      params: { [constants.ZSTD_c_compressionLevel]: level },
+      params,
       // Knowing the size, zstd sets up small tables instead of several MiB: twice as fast.
       pledgedSrcSize: block.length,
       // Room for all of it, whatever it holds (zstd.h, ZSTD_COMPRESSBOUND).

@@ -3,6 +3,7 @@
  * as zstd does. All bytes stay in shared memory that is used again: for new memory the collector would walk a heap with a
  * whole file system's tree again and again.
  */
+import { constants } from 'node:zlib';
 import { isZero, PIECE, type Piece, THREADS } from './segments.ts';
 import { startThread } from './thread.ts';
 import type { Task } from './zstd-thread.ts';
@@ -22,23 +23,30 @@ interface Block {
  */
 type Compress = (piece: Piece, keep: (blocks: readonly Block[]) => Promise<void>) => Promise<void>;
 
-/** @param blockSize bytes, a power of two from 4096 on. @param level of zstd, 1 to 19 */
+interface ZstdBlocks {
+  /** Bytes, a power of two from 4096 on. */
+  readonly blockSize: number;
+  /** zstd's level; below 1 are its fast ones. */
+  readonly level: number;
+  /** Whether each frame has one. */
+  readonly checksum?: boolean;
+}
+
 export async function withZstdThreads<T>(
-  { blockSize, level }: { readonly blockSize: number; readonly level: number },
+  { blockSize, level, checksum = false }: ZstdBlocks,
   work: (compress: Compress) => Promise<T>,
 ): Promise<T> {
   const threads = Array.from({ length: THREADS }, () =>
-    startThread<Task, number[], number[]>(new URL('./zstd-thread.ts', import.meta.url), {
-      read: (said) => said,
-    }),
+    startThread<Task, number[]>(new URL('./zstd-thread.ts', import.meta.url)),
   );
+  const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_checksumFlag]: checksum };
   const free: Buffer[] = [];
   let turn = 0;
   let kept = Promise.resolve();
   const compress: Compress = (piece, keep) => {
     const blocks = filledBlocks(piece, blockSize);
     const into = free.pop() ?? Buffer.from(new SharedArrayBuffer(PIECE + PIECE / 32));
-    const asked = threads[turn++ % THREADS]?.ask({ blocks: blocks.map(({ bytes }) => bytes), into, level });
+    const asked = threads[turn++ % THREADS]?.ask({ blocks: blocks.map(({ bytes }) => bytes), into, params });
     kept = kept.then(async () => {
       const lengths = (await asked) ?? [];
       let end = 0;

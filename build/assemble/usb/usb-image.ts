@@ -7,10 +7,7 @@ import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
 import type { AssembleOptions } from '../options.ts';
 import { stickImage, stickVolumes } from './stick.ts';
-import { zstdFile } from './zstd-file.ts';
-
-/** Most of it is already compressed: a fast level costs 0.2 % more bytes than level 1. */
-const LEVEL = -5;
+import { writeZstdFile } from './zstd-file.ts';
 
 /** As bmaptool and `flash` look for it. */
 export function bmapOf(file: string): string {
@@ -28,22 +25,16 @@ export async function assembleUsb(file: string, options: AssembleOptions): Promi
   try {
     const { size } = await squashfs.stat();
     const { image, zeros } = await stickImage(options, volumes, { handle: squashfs, size });
-    const out = zstdFile(await files.openFile(file, 'wx'), file, LEVEL);
-    try {
-      let at = 0;
-      const map = await mapImage(image, zeros, async ({ offset, bytes }) => {
-        options.signal.throwIfAborted();
-        const before = out.zeros(offset - at);
-        at = offset + bytes.length;
-        await Promise.all([before, out.write(bytes)]);
-        onProgress(at, image.size);
-      });
-      await out.zeros(image.size - at);
-      await out.end();
-      await files.writeAtomic(bmapOf(file), writeBmap(map));
-    } finally {
-      await out.close();
-    }
+    const map = await files.withNewFile(file, 'wx', (out) =>
+      writeZstdFile(out, image.size, (take) =>
+        mapImage(image, zeros, async (piece) => {
+          options.signal.throwIfAborted();
+          await take(piece);
+          onProgress(piece.offset + piece.bytes.length, image.size);
+        }),
+      ),
+    );
+    await files.writeAtomic(bmapOf(file), writeBmap(map));
   } finally {
     await squashfs.close();
   }

@@ -1,45 +1,49 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
-import { test } from 'node:test';
-import { zstdDecompressSync } from 'node:zlib';
+import { type TestContext, test } from 'node:test';
+import { readImage } from '../../host/image-stream.ts';
 import { files } from '../../host.ts';
-import { freshFolder } from '../testing/images.ts';
+import { type DiskImage, eachPiece, imageOf, inOrder, wholeImage } from '../segments.ts';
+import { call, freshFolder, needs, output } from '../testing/images.ts';
 import { chance } from '../testing/live.ts';
-import { zstdFile } from './zstd-file.ts';
+import { writeZstdFile } from './zstd-file.ts';
 
 const MIB = 2 ** 20;
 
-test('bytes and zeros come out in the order of writing', async (t) => {
+async function written(t: TestContext, image: DiskImage): Promise<string> {
   const file = path.join(freshFolder(t), 'x.zst');
-  const out = zstdFile(await files.openFile(file, 'wx'), file, 1);
-  const [first, second] = [chance('first', 3 * MIB), chance('second', 5 * MIB)];
-  await Promise.all([out.write(first), out.zeros(9 * MIB), out.write(second)]);
-  await out.zeros(0);
-  await out.end();
-  await out.close();
-  const whole = zstdDecompressSync(await fs.readFile(file));
-  assert.ok(whole.equals(Buffer.concat([first, Buffer.alloc(9 * MIB), second])));
-});
+  await files.withNewFile(file, 'wx', (out) =>
+    writeZstdFile(out, image.size, (take) => eachPiece(image, take)),
+  );
+  return file;
+}
 
-test('a full disk fails the current call and all later ones', async () => {
-  const out = zstdFile(await files.openFile('/dev/full', 'r+'), 'x.zst', 1);
-  const full = { code: 'disk.full', exit: 'storage' };
-  try {
-    await assert.rejects(async () => {
-      await Promise.all([out.write(chance('some', 9 * MIB)), out.write(chance('more', 9 * MIB))]);
-      await out.end();
-    }, full);
-    await assert.rejects(out.write(Buffer.alloc(1)), full);
-  } finally {
-    await out.close();
+test('zstd and flash read an image back, with its zeros, wherever it ends', needs('zstd'), async (t) => {
+  const source = chance('some', 3 * MIB);
+  for (const size of [12 * MIB + 7, 20 * MIB, 20 * MIB + 5]) {
+    const image = inOrder(size, [{ offset: 9 * MIB + 7, length: source.length, source }]);
+    const file = await written(t, image);
+    const wanted = await wholeImage(image);
+    output(['zstd', '--decompress', '--quiet', file]);
+    assert.ok(wanted.equals(await fs.readFile(file.slice(0, -4))), `zstd, ${size} bytes`);
+    assert.ok(wanted.equals(Buffer.concat(await Array.fromAsync(readImage(file)))), `flash, ${size} bytes`);
   }
 });
 
-test('abandoning a file ends its thread', async (t) => {
-  const file = path.join(freshFolder(t), 'x.zst');
-  const out = zstdFile(await files.openFile(file, 'wx'), file, 1);
-  const writing = out.write(chance('some', 20 * MIB));
-  await out.close();
-  await assert.rejects(Promise.all([writing, out.end()]));
+test('zstd notices a changed byte', needs('zstd'), async (t) => {
+  const file = await written(t, imageOf(chance('some', MIB)));
+  const bytes = await fs.readFile(file);
+  bytes.writeUInt8(bytes.readUInt8((MIB / 3) | 0) ^ 1, (MIB / 3) | 0);
+  await fs.writeFile(file, bytes);
+  assert.match(call(['zstd', '--test', file]).stderr, /checksum/);
+});
+
+test('a full disk ends the writing with its error', async () => {
+  const image = imageOf(Buffer.alloc(40 * MIB, 'some'));
+  await using out = await fs.open('/dev/full', 'r+');
+  await assert.rejects(
+    writeZstdFile(out, image.size, (take) => eachPiece(image, take)),
+    { code: 'ENOSPC' },
+  );
 });

@@ -1,41 +1,45 @@
 /**
- * Writes a file as a single zstd frame, in its own thread: the output of zstd is memory outside the heap, for which the
- * collector would walk a heap with a whole file system's tree again and again.
+ * A disk image as a file for zstd(1): many frames, one behind the other (RFC 8878, 3.1), so that all processors make them
+ * and those of zeros are made once. Each has its checksum.
  */
-import { files } from '../../host.ts';
-import { startThread } from '../thread.ts';
-import type { Answer, Order, Start } from './zstd-file-thread.ts';
+import { constants, zstdCompressSync } from 'node:zlib';
+import type { files } from '../../host.ts';
+import type { Piece } from '../segments.ts';
+import { writeAt } from '../write-at.ts';
+import { withZstdThreads } from '../zstd-threads.ts';
 
-interface ZstdFile {
-  /** Resolves when the bytes are needed no more; what is written next comes behind them, also before that. */
-  write(bytes: Uint8Array): Promise<void>;
-  zeros(count: number): Promise<void>;
-  /** Everything is in the file then. */
-  end(): Promise<void>;
-  /** Also when it was not ended: the file is not whole then. */
-  close(): Promise<void>;
-}
+const FRAME = 256 * 1024;
+/** Most of an image is already compressed: this costs 0.2 % more bytes than level 1. */
+const LEVEL = -5;
 
 /**
- * @param handle open for writing; from now on it is this writer's, which closes it
- * @param file its name, for what is said when the disk does not take it: each call throws that as an OperatorError
+ * @param size bytes of the image
+ * @param fill gives its pieces to `take`, as `eachPiece` does; what is left out is zeros
+ * @throws what `fill` throws, and the errors of writing
  */
-export function zstdFile(handle: files.FileHandle, file: string, level: number): ZstdFile {
-  const thread = startThread<Order, Answer, void>(new URL('./zstd-file-thread.ts', import.meta.url), {
-    workerData: { handle, level } satisfies Start,
-    transferList: [handle as never],
-    read: (answer) => {
-      if (answer.kind === 'failed') throw Object.assign(new Error(answer.message), { code: answer.code });
-    },
-    failure: (cause) => files.storageError('file.unwritable', `cannot write ${file}`, cause),
-  });
-  return {
-    write: (bytes) => thread.ask({ kind: 'bytes', bytes }),
-    zeros: (count) => thread.ask({ kind: 'zeros', count }),
-    end: () => thread.ask({ kind: 'end' }),
-    async close() {
-      thread.tell({ kind: 'stop' });
-      await thread.ended;
-    },
-  };
+export async function writeZstdFile<T>(
+  out: files.FileHandle,
+  size: number,
+  fill: (take: (piece: Piece) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const zerosOf = (length: number) =>
+    zstdCompressSync(Buffer.alloc(length), { params: { [constants.ZSTD_c_checksumFlag]: true } });
+  const zeros = zerosOf(FRAME);
+  let [next, end] = [0, 0];
+  const zerosUpTo = (index: number) => new Array<Buffer>(Math.max(0, index - next)).fill(zeros);
+  const result = await withZstdThreads({ blockSize: FRAME, level: LEVEL, checksum: true }, (compress) =>
+    fill((piece) =>
+      compress(piece, async (blocks) => {
+        const frames = blocks.flatMap(({ index, frame }) => {
+          const before = zerosUpTo(index);
+          next = index + 1;
+          return [...before, frame];
+        });
+        end += await writeAt(out, frames, end);
+      }),
+    ),
+  );
+  const rest = next * FRAME < size ? [zerosOf(size % FRAME)] : [];
+  await writeAt(out, [...zerosUpTo(Math.floor(size / FRAME)), ...rest], end);
+  return result;
 }
