@@ -9,7 +9,7 @@ import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
 import { readsUserTable, systemNames } from './names.ts';
 import type { Sessions } from './sessions.ts';
-import { isTaken, namesOfOthers, planRecords, recordsOf, withLoginNode } from './userdb.ts';
+import { GROUP_INDEX, isTaken, namesOfOthers, planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
 type AccountPaths = Pick<Paths, 'state' | 'userdb' | 'systemAccounts' | 'nameServices'>;
 
@@ -25,6 +25,8 @@ const VERIFY_MS = 600_000;
 const LOOK_MS = 60_000;
 /** For logins that were under way. */
 const SOON_MS = 1_000;
+/** For lookups that have read the index of the groups, and open their table next. */
+const LOOKUP_MS = 250;
 /** Of a file; the table of groups is the largest. */
 const LIMIT = 4 * 1024 * 1024;
 
@@ -56,6 +58,10 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
       hasTable: await readsUserTable(paths.nameServices),
     });
     const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
+    if (removed.includes(GROUP_INDEX)) {
+      await smallFiles.change(paths.userdb, new Map(), [GROUP_INDEX]);
+      await clock.pause(LOOKUP_MS);
+    }
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
     const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));
     const conditions = hidden.map(({ name }) => taken(name));

@@ -44,6 +44,7 @@ export async function withZstdThreads<T>(
   let turn = 0;
   let kept = Promise.resolve();
   const compress: Compress = (piece, keep) => {
+    if (piece.bytes.length > PIECE) throw new Error(`a piece has ${piece.bytes.length} bytes`);
     const blocks = filledBlocks(piece, blockSize);
     const into = free.pop() ?? Buffer.from(new SharedArrayBuffer(PIECE + PIECE / 32));
     const asked = threads[turn++ % THREADS]?.ask({ blocks: blocks.map(({ bytes }) => bytes), into, params });

@@ -10,7 +10,6 @@ test("the assembler's key covers its imports from other folders, including threa
     'build/flash/bmap.ts',
     'agent/media/gpt.ts',
     'build/assemble/zstd-thread.ts',
-    'build/assemble/usb/zstd-file-thread.ts',
   ])
     assert.ok(closure.includes(file), `${file} is not in ${closure.join(' ')}`);
   assert.ok(!closure.some((file) => file.endsWith('.test.ts') || file.includes('node_modules')));

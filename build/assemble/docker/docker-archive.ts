@@ -59,7 +59,7 @@ async function gather(
   let [filling, resting] = buffers;
   let filled = 0;
   let done = 0;
-  let writing = Promise.resolve();
+  let writing: Promise<unknown> = Promise.resolve();
   const flush = async () => {
     const bytes = filling.subarray(0, filled);
     onBytes(bytes, done + filled);

@@ -16,8 +16,7 @@ export const LEVEL = 3;
 /**
  * Begin the next file, once all pieces of the one before have been taken.
  *
- * @returns takes its pieces, in order, each beginning with a block; what is left out is a hole. The next one may come
- *   before it has resolved, which it does when it needs the bytes no more.
+ * @returns takes its pieces, as `eachPiece` gives them; what is left out is a hole
  */
 export type AddFile = (file: Pick<StoredFile, 'path' | 'mode' | 'size'>) => (piece: Piece) => Promise<void>;
 
