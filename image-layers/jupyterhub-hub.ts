@@ -36,6 +36,7 @@ c.JupyterHub.template_paths = [f'{os.path.dirname(__file__)}/pages']
 c.JupyterHub.spawner_class = Notebook
 c.Notebook.limits = settings['limits']
 c.Notebook.images = settings['images']
+c.Notebook.has_jobs = settings['hasJobs']
 c.Spawner.environment = {'JUPYTERHUB_IDLE_SECONDS': str(settings['idleSeconds'])}
 c.Spawner.default_url = '/lab'
 # In the queue of SLURM.
@@ -73,7 +74,7 @@ import secrets
 from clusteros_logins import ask_helper, id_of
 from jupyterhub.spawner import Spawner
 from tornado.web import HTTPError
-from traitlets import Dict, List, default
+from traitlets import Bool, Dict, List, default
 
 JOB = 'jupyter-notebook'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
@@ -134,6 +135,7 @@ class Notebook(Spawner):
 
     limits = Dict(config=True, help='Most cores, memory in GiB and hours of a notebook')
     images = List(config=True, help='Container images for pods')
+    has_jobs = Bool(config=True, help='Whether the cluster has SLURM')
     # The id of the account if it is a pod.
     pod = None
     message = 'Submitting the notebook'
@@ -145,7 +147,7 @@ class Notebook(Spawner):
         self.pod = state.get('pod')
 
     async def place(self):
-        if self.pod is None:
+        if self.pod is None and self.has_jobs:
             return Job(self)
         # It takes seconds, and most hubs never need it.
         return (await asyncio.to_thread(importlib.import_module, 'clusteros_pods')).Pod(self)
@@ -156,15 +158,12 @@ class Notebook(Spawner):
         return Notebook.choose
 
     async def options_form(self, spawner):
-        shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
-        names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
-        gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
         fields = [number_field(name, title, 1, self.limits[name], self.usual(name)) for name, title in TITLES.items()]
-        if gpus:
-            fields.append(number_field('gpus', 'GPUs', 0, gpus, 0))
-        fields.append(choice_field('partition', 'Partition of SLURM', {name: name for name in names}))
+        places = {image: f'Kubernetes: {image}' for image in self.images}
+        if self.has_jobs:
+            places = {'': 'SLURM', **places}
+            fields += await job_fields()
         if self.images:
-            places = {'': 'SLURM', **{image: f'Kubernetes: {image}' for image in self.images}}
             fields.insert(0, choice_field('image', 'Runs in', places))
         return ''.join(fields)
 
@@ -183,7 +182,9 @@ class Notebook(Spawner):
         gpus = number('GPUs', options.get('gpus', 0), 0, 64)
         if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
             raise Refused('Partition: expected one of the list')
-        if image and image not in self.images:
+        if not (self.has_jobs or self.images):
+            raise Refused('There is no container image for notebooks: ask your administrator')
+        if (image or not self.has_jobs) and image not in self.images:
             raise Refused('Runs in: expected one of the list')
         if image and gpus:
             raise Refused('GPUs: only notebooks in SLURM can have them')
@@ -224,6 +225,14 @@ class Notebook(Spawner):
                 return
             await asyncio.sleep(5)
         raise Refused('The notebook cannot be stopped now: it ends later, when it is idle')
+
+
+async def job_fields():
+    shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
+    names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
+    gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
+    fields = [number_field('gpus', 'GPUs', 0, gpus, 0)] if gpus else []
+    return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in names})]
 
 
 def number(title, value, least, most):

@@ -10,10 +10,10 @@ export const JUPYTERHUB_FOLDER = '/usr/lib/clusteros/jupyterhub';
 /** What we add to it. */
 const PROGRAMS = '/usr/lib/clusteros/notebooks';
 
-/** Notebooks for the accounts of the cluster, as jobs of SLURM. The agent starts the hub. */
+/** Notebooks for the accounts of the cluster, as jobs of SLURM or as pods. The agent starts the hub. */
 export const jupyterhub: Layer = {
   name: 'jupyterhub',
-  summary: 'JupyterHub and JupyterLab: notebooks that run as jobs of SLURM',
+  summary: 'JupyterHub and JupyterLab: notebooks that run as jobs of SLURM, or as pods',
   notOn: ['debian-12'],
   // Its Python comes with cloud-init, and the rest from PyPI.
   packages: {},

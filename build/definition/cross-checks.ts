@@ -58,15 +58,14 @@ function rangeMistakes(document: unknown): Mistake[] {
   return mistakes.map((message) => ({ path, text: `${message}, found ${String(text)}` }));
 }
 
-/** Accounting is of SLURM's jobs, and notebooks are such jobs. */
+/** Accounting is of SLURM's jobs, and notebooks are such jobs, or pods. */
 function layerMistakes(document: unknown): Mistake[] {
   if (valueAt(document, ['layers', 'slurm']) !== false) return [];
-  return ['accounting', 'jupyterhub', 'job_logins']
-    .filter((name) => valueAt(document, ['layers', name]) === true)
-    .map((name) => ({
-      path: ['layers', name],
-      text: `expected false: there is no ${name} without the layer slurm`,
-    }));
+  const has = (name: string) => valueAt(document, ['layers', name]) === true;
+  return ['accounting', ...(has('k3s') ? [] : ['jupyterhub']), 'job_logins'].filter(has).map((name) => ({
+    path: ['layers', name],
+    text: `expected false: there is no ${name} without the layer slurm${name === 'jupyterhub' ? ' or k3s' : ''}`,
+  }));
 }
 
 /** An image without the layer has nothing to mount or serve them with. */

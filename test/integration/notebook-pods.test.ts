@@ -1,7 +1,7 @@
 // needs: images, cpu 2, memory 7 GiB
 /** Notebooks as pods of a real k3s (test/cluster/k3s/real-image.ts), with a real browser. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { k3sDefinition, WITHOUT_K3S } from '../cluster/k3s/real-image.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import {
@@ -32,30 +32,55 @@ printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=%s/bin:/bin"
 echo '[{"Config":"config.json","RepoTags":["${IMAGE}"],"Layers":["layer.tar"]}]' >manifest.json
 tar -c config.json manifest.json layer.tar | /usr/lib/clusteros/k3s/k3s ctr images import -
 `;
-const skip = depth('a notebook as a pod', 10) || WITHOUT_K3S || WITHOUT_BROWSER;
+const skip = depth('notebooks as pods, with SLURM and without', 20) || WITHOUT_K3S || WITHOUT_BROWSER;
 
-test('a pod keeps its kernel when the node with the hub and the API loses power', { skip }, async (t) => {
-  const workloads = { 'k3s-server': { components: [] }, jupyterhub: { images: [IMAGE] } };
+/** Three servers, of which the first has the image and takes pods. */
+async function withPods(t: TestContext, hub: object, layers: object = {}) {
+  const workloads = { 'k3s-server': { components: [] }, jupyterhub: { images: [IMAGE], ...hub } };
   const room = await classroom('coshubpods', '10.113', {
     ...(await k3sDefinition()),
+    layers: { k3s: true, ...layers },
     images: [],
     node: { workloads },
   });
   t.after(room.end);
   const browser = await openBrowser(room);
   t.after(browser.end);
-  const { machines } = room.cluster;
-  const anyNode = () => machines.find(({ on }) => on) ?? assert.fail();
+  const anyNode = () => room.cluster.machines.find(({ on }) => on) ?? assert.fail();
   const kubectl = (...words: readonly string[]) =>
     anyNode().must(['kubectl', '-n', 'clusteros-notebooks', ...words]);
   const nodeOfPod = () => kubectl('get', 'pods', '-o', 'jsonpath={.items[*].spec.nodeName}');
-
   await told(t, room.cluster, async () => {
     const isWhole = async () => (await kubectl('get', 'nodes')).match(/ Ready .*etcd/g)?.length === 3;
     await eventually('Kubernetes has three servers', isWhole, SOON);
     // Only the first node gets the image, which has 400 MB.
     await eventually('the others take no pods', () => kubectl('cordon', 'node2', 'node3'), SOON);
     await anyNode().must(['sh', '-ec', IMPORT_IMAGE], { timeoutMs: SOON.deadlineMs });
+  });
+  return { room, browser, anyNode, kubectl, nodeOfPod };
+}
+
+test('without SLURM a notebook is a pod, and it ends when it is idle', { skip }, async (t) => {
+  const { room, browser, anyNode, kubectl } = await withPods(t, { idle: 1 }, { slurm: false });
+  await told(t, room.cluster, async () => {
+    await user(anyNode(), 'add', 'anna');
+    const page = await browser.visit(await user(anyNode(), 'login-link', 'anna'));
+    assert.ok(await signIn(page));
+    assert.equal(await page.getByLabel('Runs in').inputValue(), IMAGE);
+    assert.equal(await page.getByText('SLURM').count(), 0);
+    await startNotebook(page, 'Python 3');
+    assert.equal(await runCell(page, 'print(6 * 7)'), '42');
+    const runs = () => kubectl('get', 'pods', '--field-selector=status.phase=Running', '-o', 'name');
+    assert.notEqual(await runs(), '');
+    await page.close();
+    await eventually('the notebook has ended', async () => (await runs()) === '', SOON);
+  });
+});
+
+test('a pod keeps its kernel when the node with the hub and the API loses power', { skip }, async (t) => {
+  const { room, browser, anyNode, kubectl, nodeOfPod } = await withPods(t, {});
+  const { machines } = room.cluster;
+  await told(t, room.cluster, async () => {
     const hub = await holderOf(machines, 'jupyterhub');
     const asHub = (...words: readonly string[]) =>
       hub.must([

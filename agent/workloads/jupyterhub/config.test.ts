@@ -14,6 +14,7 @@ test('the hub gets every setting that its configuration reads', () => {
       stateFolder: '/var/lib/clusteros/jupyterhub',
       selfArgv: ['/usr/local/bin/node-agent'],
       settings: DEFAULT_SETTINGS.workloads.jupyterhub,
+      hasJobs: true,
     }),
   );
   assert.deepEqual(document.proxy, ['/usr/local/bin/node-agent', 'notebook-proxy', '--']);

@@ -13,10 +13,12 @@ interface HubInputs {
   /** How the agent starts itself. */
   readonly selfArgv: readonly string[];
   readonly settings: Settings['workloads']['jupyterhub'];
+  /** Whether the image has SLURM. */
+  readonly hasJobs: boolean;
 }
 
 /** JSON, which jupyterhub_config.py reads. */
-export function renderHubSettings({ address, stateFolder, selfArgv, settings }: HubInputs): string {
+export function renderHubSettings({ address, stateFolder, selfArgv, settings, hasJobs }: HubInputs): string {
   const { cores, memory, hours, idle, images } = settings;
   const document = {
     address,
@@ -27,6 +29,7 @@ export function renderHubSettings({ address, stateFolder, selfArgv, settings }: 
     proxy: [...selfArgv, 'notebook-proxy', '--'],
     limits: { cores, memory, hours },
     images,
+    hasJobs,
     idleSeconds: idle * 60,
   };
   return `${JSON.stringify(document, undefined, 2)}\n`;

@@ -1,9 +1,10 @@
 import * as path from 'node:path';
 import { digestOfConfig } from '../../engine/child-units.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
-import { clock, files, web } from '../../host.ts';
+import { children, clock, files, web } from '../../host.ts';
 import { createAccess, HUB_ACCESS } from '../k3s/access.ts';
-import { CONTROLLER } from '../slurm/node.ts';
+import { SERVER } from '../k3s/seats.ts';
+import { CONTROLLER, SLURMD } from '../slurm/node.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { HUB_PORT, JUPYTER, renderHubSettings } from './config.ts';
 
@@ -14,10 +15,11 @@ const ANSWER_MS = 10_000;
 const LOOK_MS = 10_000;
 
 /**
- * Notebooks for the accounts of the cluster: JupyterHub and its proxy on one node, each notebook a job of SLURM. The jobs
- * go on when the hub's node is lost, and the next hub, which has the database of the last one, finds them again.
+ * Notebooks for the accounts of the cluster: JupyterHub and its proxy on one node, each notebook a job of SLURM or a pod.
+ * They go on when the hub's node is lost, and the next hub, which has the database of the last one, finds them again.
  */
 export function createJupyterhub(): Role {
+  const hasJobs = children.programExists(SLURMD);
   let found: readonly FoundCondition[] = [];
   return {
     name: ROLE,
@@ -35,8 +37,8 @@ export function createJupyterhub(): Role {
     ],
     serviceAddress: JUPYTER.address,
     hostName: 'jupyter',
-    // Its commands have the configuration of SLURM from there.
-    requires: 'slurm-node',
+    // It has the configuration of SLURM from there, or else its access to Kubernetes.
+    requires: hasJobs ? 'slurm-node' : SERVER,
     state: { folder: ROLE },
     async prepare(context) {
       const { paths, address = '', selfArgv } = context;
@@ -45,7 +47,7 @@ export function createJupyterhub(): Role {
       const folder = path.join(paths.run, ROLE);
       await files.needFolder(folder, 0o750);
       const stateFolder = path.join(paths.state, ROLE);
-      const text = renderHubSettings({ address, stateFolder, selfArgv, settings });
+      const text = renderHubSettings({ address, stateFolder, selfArgv, settings, hasJobs });
       await files.writeVolatile(path.join(folder, 'settings.json'), text, 0o640);
     },
     units: (context) => [
@@ -61,12 +63,15 @@ export function createJupyterhub(): Role {
       const keepAccess = createAccess(clock.monotonicMs, HUB_ACCESS);
       const kubeconfig = path.join(context.paths.run, ROLE, 'kubeconfig');
       while (!signal.aborted) {
-        const hasQueue = context.view.get('registry')?.holders.some(({ role }) => role === CONTROLLER);
-        found = hasQueue === false ? [NO_QUEUE] : [];
-        await context.report({ summary: hasQueue ? 'takes logins' : 'waits for SLURM' });
         const settings = context.view.get('facts')?.settings.settings;
-        if (settings?.workloads[ROLE].images.length)
-          await keepAccess({ ...context, settings }, { kubeconfig });
+        const hasPods = Boolean(settings?.workloads[ROLE].images.length);
+        const hasQueue = context.view.get('registry')?.holders.some(({ role }) => role === CONTROLLER);
+        const [mayStart, lack] = hasJobs ? [hasQueue, NO_QUEUE] : [hasPods, NO_IMAGE];
+        found = mayStart === false ? [lack] : [];
+        await context.report({
+          summary: mayStart ? 'takes logins' : `waits for ${hasJobs ? 'SLURM' : 'an image'}`,
+        });
+        if (settings && hasPods) await keepAccess({ ...context, settings }, { kubeconfig });
         await clock.pause(LOOK_MS, signal);
       }
     },
@@ -89,6 +94,13 @@ const NO_QUEUE: FoundCondition = {
   state: 'waiting',
   summary: `notebooks cannot start: no node holds ${CONTROLLER}`,
   endedBy: 'a node takes it: node-agent status says why not',
+};
+
+const NO_IMAGE: FoundCondition = {
+  code: 'jupyterhub.no-image',
+  state: 'misconfigured',
+  summary: 'notebooks cannot start: without SLURM they are pods, and no container image is listed for them',
+  endedBy: `the setting workloads.${ROLE}.images`,
 };
 
 function settingsOf({ view }: Pick<RoleContext, 'view'>) {

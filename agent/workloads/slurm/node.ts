@@ -17,6 +17,7 @@ import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
 import { completedHere, LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
 
+export const SLURMD = '/usr/sbin/slurmd';
 export const CONTROLLER = 'slurm-controller';
 export const CONTROLLER_ADDRESS = 2;
 
@@ -54,7 +55,7 @@ export function createSlurmNode(
   return {
     name: 'slurm-node',
     placement: 'every',
-    program: '/usr/sbin/slurmd',
+    program: SLURMD,
     ports: () => NODE_PORTS,
     async units(context) {
       const obstacle = obstacleOf(context);

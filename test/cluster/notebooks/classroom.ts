@@ -38,7 +38,7 @@ export async function classroom(name: string, network: string, definition: Defin
   try {
     const first = made.cluster.machine('node1');
     await settled(made.cluster.machines, SOON);
-    await allIdle(made.cluster);
+    if (definition.layers?.slurm !== false) await allIdle(made.cluster);
     const authority = await first.must(['node-agent', 'ca', 'show']);
     const trusted = path.join(folder, 'ca.crt');
     writeFileSync(trusted, authority);
