@@ -9,12 +9,18 @@ import { chooseAccelerator } from '../qemu/accel.ts';
 import { asUser, type Pair, pairOptions, shareHomes } from '../test/cluster/home/pair.ts';
 import type { Machine } from '../test/cluster/machines.ts';
 import { createQemuCluster } from '../test/cluster/qemu/cluster.ts';
+import { LAN_CARD } from '../test/cluster/qemu/machine.ts';
 import { seconds, verdict } from './figures.ts';
 
-const LOADS = [
-  { name: '1 GiB written in sequence', aim: 0.8, count: 1, blocks: 1024, bytes: 2 ** 20 },
+const GIB = { aim: 0.8, count: 1, blocks: 1024, bytes: 2 ** 20 };
+/** The link between virtual machines has no speed of its own: without a limit, their processors decide alone. */
+const loads = (mbit: number) => [
   { name: '2,000 files of 4 KiB written', aim: 0.7, count: 2000, blocks: 1, bytes: 4096 },
-] as const;
+  { name: '1 GiB written in sequence', ...GIB },
+  { name: `the same on a link of ${mbit} Mbit/s`, ...GIB, mbit },
+];
+/** Mbit/s. Emulated processors are at least twenty times slower, and their cipher has no vector instructions. */
+const LINK = { kvm: 1000, tcg: 20 };
 
 /** Prints its time in ms. The first file waits for the end of the server's grace time. */
 const WRITER = `import os, sys, time
@@ -54,7 +60,11 @@ async function compare({ server, client }: Pair): Promise<string[][]> {
   await server.must(['rpc.nfsd', '--no-nfs-version', '3', '16']);
 
   const rows: string[][] = [];
-  for (const { name, aim, count, blocks, bytes } of LOADS) {
+  for (const { name, aim, count, blocks, bytes, ...link } of loads(LINK[accel])) {
+    if ('mbit' in link) {
+      const limit = ['tbf', 'rate', `${link.mbit}mbit`, 'burst', '128k', 'latency', '100ms'];
+      await client.must(['tc', 'qdisc', 'replace', 'dev', LAN_CARD, 'root', ...limit]);
+    }
     const timeBy = async (address: string) => {
       await client.must(['mount', '-t', 'nfs4', '-o', OF_NODES, `${address}:/`, '/mnt']);
       const before = await sentToMesh(client);

@@ -29,7 +29,7 @@ export interface QemuMachineOptions {
 
 /** The card on the cluster's Ethernet, as QEMU calls it; the first one is user networking. */
 const LAN_DEVICE = 'net1';
-const LAN_CARD = 'enp0s17';
+export const LAN_CARD = 'enp0s17';
 /** A program that takes a second takes half a minute when the machine is emulated and its host has much to do. */
 const RUN_MS = 180_000;
 const ASKING = { ask: readStatus, everyMs: 2_000 };
