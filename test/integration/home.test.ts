@@ -17,7 +17,7 @@ const LOGIN_MS = 5_000;
 const hardware = { countsInstructions: true };
 
 test('two machines share their home directories', {
-  skip: depth('shared home directories fail, fill up and move, on two emulated machines', 15),
+  skip: depth('shared home directories fail, fill up and move, on two emulated machines', 35),
 }, async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'cos-home-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));

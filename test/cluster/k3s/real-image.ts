@@ -5,6 +5,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { digestOf } from '../../../build/cache/file-digest.ts';
+import type { Target } from '../../../build/definition/plan.ts';
 import { run } from '../../../build/host.ts';
 import { buildWithCli } from '../../images.ts';
 import { PAUSE, REAL_K3S } from './files.ts';
@@ -12,10 +13,10 @@ import { PAUSE, REAL_K3S } from './files.ts';
 /** The `skip` of a test that needs it. */
 export const WITHOUT_K3S = REAL_K3S === undefined && 'CLUSTEROS_K3S names no k3s';
 
-/** @returns the file of the container image, below the folder */
-export async function buildWithK3s(folder: string): Promise<string> {
+/** @returns the file of the image, below the folder */
+export async function buildWithK3s(folder: string, target: Target = 'docker'): Promise<string> {
   writeFileSync(path.join(folder, 'cluster.yaml'), JSON.stringify(await k3sDefinition()));
-  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'docker'] })).image;
+  return (await buildWithCli({ output: folder, cwd: folder, args: ['--target', target] })).image;
 }
 
 export async function k3sDefinition() {
