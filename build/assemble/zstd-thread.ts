@@ -21,7 +21,10 @@ function compress({ blocks, into, params }: Task): number[] {
       // Room for all of it, whatever it holds (zstd.h, ZSTD_COMPRESSBOUND).
       chunkSize: block.length + (block.length >> 8) + 128,
     });
-    at += frame.copy(into, at);
-    return frame.length;
+    const length = frame.copy(into, at);
+    at += length;
+    // Frees it at once, so the next frame gets the same memory. Small ones share theirs.
+    if (block.length >= Buffer.poolSize) frame.buffer.transfer(0);
+    return length;
   });
 }
