@@ -32,7 +32,7 @@ printf '{"architecture":"amd64","os":"linux","config":{"Env":["PATH=%s/bin:/bin"
 echo '[{"Config":"config.json","RepoTags":["${IMAGE}"],"Layers":["layer.tar"]}]' >manifest.json
 tar -c config.json manifest.json layer.tar | /usr/lib/clusteros/k3s/k3s ctr images import -
 `;
-const skip = depth('notebooks as pods, with SLURM and without', 20) || WITHOUT_K3S || WITHOUT_BROWSER;
+const skip = depth('notebooks as pods, with SLURM and without', 12) || WITHOUT_K3S || WITHOUT_BROWSER;
 
 /** Three servers, of which the first has the image and takes pods. */
 async function withPods(t: TestContext, hub: object, layers: object = {}) {

@@ -72,7 +72,9 @@ export async function runCell(page: Page, code: string, timeout = 60_000): Promi
   await cell.locator('.cm-content').click({ timeout });
   await cell.locator('.cm-content').fill(code);
   await page.keyboard.press('Shift+Enter');
-  return (await cell.locator('.jp-OutputArea-output').first().textContent({ timeout }))?.trim() ?? '';
+  // The place of the output is there before its text.
+  const output = cell.locator('.jp-OutputArea-output', { hasText: /\S/ }).first();
+  return (await output.textContent({ timeout }))?.trim() ?? '';
 }
 
 /**
