@@ -19,7 +19,6 @@ export {
   shellWord,
   start,
   tryRun,
-  type Write,
   which,
 } from './host/process.ts';
 export * as proxy from './host/proxy.ts';

@@ -28,7 +28,7 @@ export interface RunOptions {
 }
 
 /** Resolves when the program's pipe has taken the bytes: their place may be used again then. */
-export type Write = (bytes: Uint8Array) => Promise<void>;
+type Write = (bytes: Uint8Array) => Promise<void>;
 
 export interface RunResult {
   readonly stdout: string;
