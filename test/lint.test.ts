@@ -132,7 +132,7 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'agent/host/peer-tls.ts': 1,
       'agent/media/ranges.ts': 1,
       'build/assemble/docker/docker-archive.ts': 1,
-      'build/assemble/live/image-map.ts': 1,
+      'build/assemble/segments.ts': 1,
       'build/assemble/thread.ts': 1,
       'qemu/guest-channel.ts': 1,
       'qemu/process.ts': 1,

@@ -47,7 +47,7 @@ test('two machines with their own kernels run pods', { skip }, async (t) => {
 
     await step(t, 'a pod starts on each, and reaches the other by its address and by a name', async () => {
       const apply = () => kubectl(server, ['apply', '--filename', '-'], manifest(PAUSE));
-      await eventually('the pods are asked for', apply, IN_TIME);
+      await eventually('the API accepts the pods', apply, IN_TIME);
       await podsTalk(server);
     });
     await step(t, 'the kernel gives the processor to jobs and services before pods', async () => {
