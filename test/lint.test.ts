@@ -151,7 +151,6 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
       'agent/host/multicast-dns.ts': 1,
       'agent/replica/fetch-state.ts': 1,
       'agent/timers/measure.ts': 1,
-      'build/assemble/usb/zstd-file-thread.ts': 1,
       'build/cache/owner.ts': 1,
       'build/definition/host-facts.ts': 1,
       'qemu/kvm.ts': 2,
