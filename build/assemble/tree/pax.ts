@@ -3,8 +3,8 @@
 const BLOCK = 512;
 
 /** `LENGTH KEY=VALUE\n`, where LENGTH counts itself. The value may hold any bytes. */
-export function paxRecord(key: string, value: Uint8Array | string): Buffer {
-  const rest = Buffer.concat([Buffer.from(` ${key}=`), Buffer.from(value), Buffer.from('\n')]);
+export function paxRecord(key: string, value: Uint8Array): Buffer {
+  const rest = Buffer.concat([Buffer.from(` ${key}=`), value, Buffer.from('\n')]);
   let length = rest.length + String(rest.length).length;
   if (rest.length + String(length).length !== length) length = rest.length + String(length).length;
   return Buffer.concat([Buffer.from(String(length)), rest]);
