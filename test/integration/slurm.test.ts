@@ -114,6 +114,40 @@ describe('SLURM on unconfigured machines', () => {
   );
 
   test(
+    'jobs whose launch is on its way when the controller crashes run once',
+    {
+      skip: depth('a crash during a launch', 1),
+    },
+    (t) =>
+      told(t, cluster, async () => {
+        const holder = await holderOf(nodes(), ROLE);
+        const [slow, other] = nodes().filter((machine) => machine !== holder);
+        assert.ok(slow && other);
+        const signal = (name: string) =>
+          Promise.all(
+            [slow, other].map((it) =>
+              it.must(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'clusteros-node-slurm']),
+            ),
+          );
+        const accepted: Accepted[] = [];
+        const add = async (prefix: string, ...options: string[]) =>
+          accepted.push(...(await submit(holder, { prefix, count: 1, seconds: 1, options })).accepted);
+        await signal('STOP');
+        await add('plain', `--nodelist=${slow.name}`);
+        await add('task', `--nodelist=${slow.name}`, '--array=3');
+        await add('requeued', `--nodelist=${other.name}`, '--requeue');
+        await add('after', `--dependency=afterok:${accepted[0]?.job}`);
+        // slurmctld itself gives a launch up after 10 s.
+        await clock.pause(6_000);
+        await CRASH.strike(holder, nodes());
+        await eventually('the queue answers', () => queueOn(slow), SOON);
+        await signal('CONT');
+        await allEnded();
+        assert.deepEqual(await eachOnce(accepted), []);
+      }),
+  );
+
+  test(
     'jobs continue while SLURM is upgraded within its series on all machines',
     {
       skip: depth('an upgrade of SLURM under load', 4),

@@ -73,7 +73,8 @@ export function renderSlurmConf(it: ConfigInputs): string {
     // Each holder writes its own name into it.
     'DebugFlags=NO_CONF_HASH',
     // Looked at each second, and not every three to four: machines would idle that long between short jobs.
-    'SchedulerParameters=batch_sched_delay=0',
+    // A job with --requeue whose launch the loss of a controller has interrupted would be held until its user saw it.
+    'SchedulerParameters=batch_sched_delay=0,nohold_on_prolog_fail',
     'SelectType=select/cons_tres',
     'SelectTypeParameters=CR_Core_Memory',
     `DefMemPerCPU=${it.memory ?? MEMORY_PER_CPU}`,

@@ -20,6 +20,7 @@ import {
   putScriptsAside,
 } from './recovery/scripts.ts';
 import { createStrays } from './recovery/strays.ts';
+import { submitUnlaunched } from './recovery/unlaunched.ts';
 import { createConfiguration } from './settings/configuration.ts';
 import { memoryPerProcessor, NODES_FORMAT, nodesIn, summaryOf } from './summary.ts';
 
@@ -28,11 +29,14 @@ export const CONTROLLER_PROGRAM = '/usr/sbin/slurmctld';
 const NUMBERS_AHEAD = 10_000;
 const MUNGE_SOCKET = '/run/munge/munge.socket.2';
 const MUNGE_MS = 30_000;
+const START_MS = 60_000;
 
 /** From one look at SLURM to the next, in ms. */
 const [SOONEST_MS, LATEST_MS] = [10_000, 30_000];
 /** A look takes seconds on a slow machine, which needs them for jobs. The pause after it is this many times as long. */
 const REST = 10;
+/** For so many looks a node may still give up a launch of the former controller, also after a planned move. */
+const FIRST_LOOKS = 4;
 
 /**
  * The queue of the cluster: slurmctld, with copies of its state on other nodes. After a crash of its machine, the
@@ -121,15 +125,19 @@ export function createSlurmController(): Role {
     ],
     async tend(context, signal) {
       pause.begin(signal);
+      const sinceMs = clock.wallClock().getTime() - START_MS;
+      const tenure = { stateFolder: stateFolder(context), config: configFile(context.paths), sinceMs };
       if (crash !== undefined) {
-        unasked = await recover({ context, stateFolder: stateFolder(context), crash, strays }, signal);
+        unasked = await recover({ context, tenure, crash, strays }, signal);
         await configuration.write(context, { closed: false, firstJob: nextJob });
         crash = undefined;
       }
-      while (!signal.aborted) {
+      for (let looks = 0; !signal.aborted; looks += 1) {
         const beganMs = clock.monotonicMs();
         // One command that hangs ends no more than this look.
-        await lookAll(context, signal).catch((error) => expected(error, 'program.'));
+        await lookAll(context, signal)
+          .then(() => (looks < FIRST_LOOKS ? submitUnlaunched(tenure, signal) : undefined))
+          .catch((error) => expected(error, 'program.'));
         const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, (clock.monotonicMs() - beganMs) * REST));
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);
       }
@@ -138,7 +146,7 @@ export function createSlurmController(): Role {
     keyChanges: pause.hear,
     conditions: configuration.conditions,
     health: async ({ address = '' }) => pause.isOn() || answers('slurmctld', address, PORTS.controller),
-    startMs: 60_000,
+    startMs: START_MS,
     stopMs: 10_000,
   };
 }

@@ -11,6 +11,11 @@ export interface Ended {
   readonly endedAt: number;
 }
 
+/** A job that goes back to the queue has a line too: `PENDING`, or `NODE_FAIL`, after which SLURM itself decides. Pure. */
+export function isFinal({ state }: Ended): boolean {
+  return state !== 'PENDING' && state !== 'NODE_FAIL';
+}
+
 /** Every line of `Key=value Key=value`; a last line that was cut is left out. Pure. */
 export function endedIn(log: string): readonly Ended[] {
   const lines = log.slice(0, log.lastIndexOf('\n') + 1).split('\n');

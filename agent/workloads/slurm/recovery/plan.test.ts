@@ -51,6 +51,15 @@ test('a job that ended after the last save is ended in the queue, and does not r
   );
 });
 
+test('a job that went back to the queue just before the crash stays in it', () => {
+  const log = endedIn(
+    line(7, 'PENDING', '2026-12-18T14:59:58') + line(8, 'NODE_FAIL', '2026-12-18T14:59:58'),
+  );
+  const seen = { running: new Set<string>(), ended: new Set(['7']) };
+  const queue = queuedIn('7|7|PENDING|(null)\n8|8|PENDING|(null)\n');
+  assert.deepEqual(planRepair(queue, [], log, seen, TAKEN).ended, []);
+});
+
 test('a job whose end only a node has seen does not run again, nor is it submitted again', () => {
   const seen = { running: new Set<string>(), ended: new Set(['8', '10', '99']) };
   const { ended, lost } = planRepair(

@@ -1,4 +1,4 @@
-import type { Ended } from './ended.ts';
+import { type Ended, isFinal } from './ended.ts';
 import type { OnNodes } from './nodes.ts';
 import type { LostJob } from './record.ts';
 import type { Script } from './scripts.ts';
@@ -60,6 +60,8 @@ interface Repair {
 export interface LostScript extends Script {
   /** Tasks of an array that need not run again. */
   readonly endedTasks: ReadonlySet<number>;
+  /** Of an array whose other tasks are still in the queue. */
+  readonly onlyTask?: number | undefined;
 }
 
 /** The saved state is at most this old when it is copied, and copying takes a moment; see state_save.c of SLURM. */
@@ -82,7 +84,7 @@ export function planRepair(
 ): Repair {
   const known = new Set(queue.flatMap(({ name, array }) => [name, array]));
   const gone = new Set(log.filter(({ task }) => task === undefined).map(({ job }) => job));
-  const news = log.filter(({ endedAt }) => endedAt >= takenAt - STATE_AGE_S);
+  const news = log.filter((it) => isFinal(it) && it.endedAt >= takenAt - STATE_AGE_S);
   const arrays = new Set(queue.map(({ array }) => array));
   const told = new Set(log.map(({ job }) => job));
   // Only the old controller knew of these exits: their results are unknown.

@@ -45,7 +45,7 @@ async function readSubmission(folder: string, numbers: ReadonlyMap<string, strin
 
 /** @returns what to record; undefined when nothing of it is left to run */
 export async function submitAgain(
-  { job, folder, endedTasks }: LostScript,
+  { job, folder, endedTasks, onlyTask }: LostScript,
   numbers: ReadonlyMap<string, string>,
   config: string,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ export async function submitAgain(
     const reason = 'a heterogeneous job, of which only the first part was saved: submit it again';
     return { was: job, at, user: said.user, name: said.name, reason };
   }
-  const tasks = said.array === undefined ? undefined : tasksLeft(said.array, endedTasks);
+  const tasks = said.array === undefined ? undefined : tasksLeft(`${onlyTask ?? said.array}`, endedTasks);
   // All of it had run when the controller was lost.
   if (said.array !== undefined && tasks === undefined) return undefined;
   const options = [...said.options, ...(tasks === undefined ? [] : [`--array=${tasks}`])];

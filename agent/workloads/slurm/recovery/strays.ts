@@ -1,5 +1,6 @@
-import { clock, programs } from '../../../host.ts';
+import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
+import { controllerSaid } from './journal.ts';
 import { askForJobs } from './nodes.ts';
 
 /**
@@ -55,15 +56,6 @@ export function createStrays(): Strays {
 
 /** slurmctld says so when it ends a job that it does not expect on a node; see validate_jobs_on_node in its node_mgr.c. */
 async function endedBySlurm(job: string): Promise<boolean> {
-  const unit = 'clusteros-role-slurm-controller.service';
-  const journal = [
-    '/usr/bin/journalctl',
-    `--unit=${unit}`,
-    '--lines=20000',
-    '--output=cat',
-    '--no-pager',
-  ] as const;
-  const { stdout } = await programs.run(journal, { timeoutMs: 30_000, outputBytes: 16 * 1024 * 1024 });
   const met = new RegExp(`(?:Orphan|Registered PENDING) .*JobId=${job}\\b`);
-  return stdout.split('\n').some((line) => met.test(line));
+  return (await controllerSaid()).some((line) => met.test(line));
 }
