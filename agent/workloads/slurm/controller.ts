@@ -126,9 +126,9 @@ export function createSlurmController(): Role {
     async tend(context, signal) {
       pause.begin(signal);
       const sinceMs = clock.wallClock().getTime() - START_MS;
-      const tenure = { stateFolder: stateFolder(context), config: configFile(context.paths), sinceMs };
+      const controller = { stateFolder: stateFolder(context), config: configFile(context.paths), sinceMs };
       if (crash !== undefined) {
-        unasked = await recover({ context, tenure, crash, strays }, signal);
+        unasked = await recover({ context, controller, crash, strays }, signal);
         await configuration.write(context, { closed: false, firstJob: nextJob });
         crash = undefined;
       }
@@ -136,7 +136,7 @@ export function createSlurmController(): Role {
         const beganMs = clock.monotonicMs();
         // One command that hangs ends no more than this look.
         await lookAll(context, signal)
-          .then(() => (looks < FIRST_LOOKS ? submitUnlaunched(tenure, signal) : undefined))
+          .then(() => (looks < FIRST_LOOKS ? submitUnlaunched(controller, signal) : undefined))
           .catch((error) => expected(error, 'program.'));
         const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, (clock.monotonicMs() - beganMs) * REST));
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);

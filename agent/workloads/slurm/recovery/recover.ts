@@ -19,7 +19,7 @@ import { readLost, recordLost } from './record.ts';
 import { submitAgain, submittedAgain } from './resubmit.ts';
 import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts';
 import type { Strays } from './strays.ts';
-import { submitUnlaunched, type Tenure } from './unlaunched.ts';
+import { type Controller, submitUnlaunched } from './unlaunched.ts';
 
 const ANSWER_MS = 60_000;
 /** The time for the nodes to report their jobs; one that is off does not delay the others any longer. */
@@ -29,7 +29,7 @@ const SETTLE_MS = 3_000;
 
 interface Recovery {
   readonly context: RoleContext;
-  readonly tenure: Tenure;
+  readonly controller: Controller;
   /** What the queue began with. */
   readonly crash: Crash;
   readonly strays: Pick<Strays, 'add'>;
@@ -43,10 +43,10 @@ interface Recovery {
  * @throws AgentError `program.failed` when slurmctld fails meanwhile: nothing is lost by trying again
  */
 export async function recover(
-  { context, tenure, crash, strays }: Recovery,
+  { context, controller, crash, strays }: Recovery,
   signal: AbortSignal,
 ): Promise<Unasked | undefined> {
-  const { stateFolder, config } = tenure;
+  const { stateFolder, config } = controller;
   const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
   const asking = { ...context, recovery: signal };
   // At once: this controller hears of all exits from here on.
@@ -110,7 +110,7 @@ export async function recover(
     signal,
   );
   await clock.pause(SETTLE_MS, signal);
-  await submitUnlaunched(tenure, signal);
+  await submitUnlaunched(controller, signal);
   for (const name of new Set(
     ((await ask('sinfo', '--noheader', '--format=%R')) ?? '').split('\n').filter(Boolean),
   ))

@@ -43,7 +43,7 @@ export function neverBegun(cancelled: ReadonlySet<string>, log: readonly Ended[]
   return [...ends.values()].flatMap((all) => (all.length === 1 && all[0]?.state === 'CANCELLED' ? all : []));
 }
 
-export interface Tenure {
+export interface Controller {
   /** As it was restored; slurmctld works in it by now. */
   readonly stateFolder: string;
   /** slurm.conf */
@@ -54,7 +54,7 @@ export interface Tenure {
 
 /** Submit them again, each at most once. Jobs that wait for the success of one then wait for the new one. */
 export async function submitUnlaunched(
-  { stateFolder, config, sinceMs }: Tenure,
+  { stateFolder, config, sinceMs }: Controller,
   signal: AbortSignal,
 ): Promise<void> {
   const cancelled = cancelledByNodes(await controllerSaid(sinceMs));
