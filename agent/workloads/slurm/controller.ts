@@ -20,7 +20,7 @@ import {
   putScriptsAside,
 } from './recovery/scripts.ts';
 import { createStrays } from './recovery/strays.ts';
-import { submitUnlaunched } from './recovery/unlaunched.ts';
+import { createSubmitUnlaunched } from './recovery/unlaunched.ts';
 import { createConfiguration } from './settings/configuration.ts';
 import { memoryPerProcessor, NODES_FORMAT, nodesIn, summaryOf } from './summary.ts';
 
@@ -29,14 +29,11 @@ export const CONTROLLER_PROGRAM = '/usr/sbin/slurmctld';
 const NUMBERS_AHEAD = 10_000;
 const MUNGE_SOCKET = '/run/munge/munge.socket.2';
 const MUNGE_MS = 30_000;
-const START_MS = 60_000;
 
 /** From one look at SLURM to the next, in ms. */
 const [SOONEST_MS, LATEST_MS] = [10_000, 30_000];
 /** A look takes seconds on a slow machine, which needs them for jobs. The pause after it is this many times as long. */
 const REST = 10;
-/** For so many looks a node may still give up a launch of the former controller, also after a planned move. */
-const FIRST_LOOKS = 4;
 
 /**
  * The queue of the cluster: slurmctld, with copies of its state on other nodes. After a crash of its machine, the
@@ -54,6 +51,7 @@ export function createSlurmController(): Role {
   let share: number | undefined;
   const configuration = createConfiguration(stateFolder);
   const pause = createKeyPause();
+  let submitUnlaunched = createSubmitUnlaunched();
 
   /** What others should know of the queue, and what it should know of its nodes. */
   const look = async (context: RoleContext, signal: AbortSignal): Promise<void> => {
@@ -81,6 +79,7 @@ export function createSlurmController(): Role {
   };
 
   const lookAll = async (context: RoleContext, signal: AbortSignal): Promise<void> => {
+    await submitUnlaunched(context, signal);
     await configuration.follow(context);
     await look(context, signal);
     unasked &&= await listLeft(context, stateFolder(context), unasked);
@@ -105,7 +104,7 @@ export function createSlurmController(): Role {
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
       [share, unasked] = [undefined, undefined];
-      strays = createStrays();
+      [strays, submitUnlaunched] = [createStrays(), createSubmitUnlaunched()];
       // A recovery that was interrupted is not over, even if its holder then stopped in order.
       const crashed = context.restored.kind === 'crash' || (await isLeftToRecover(stateFolder(context)));
       const { facts, reason, takenAt = '' } = context.restored;
@@ -125,19 +124,15 @@ export function createSlurmController(): Role {
     ],
     async tend(context, signal) {
       pause.begin(signal);
-      const sinceMs = clock.wallClock().getTime() - START_MS;
-      const controller = { stateFolder: stateFolder(context), config: configFile(context.paths), sinceMs };
       if (crash !== undefined) {
-        unasked = await recover({ context, controller, crash, strays }, signal);
+        unasked = await recover({ context, crash, strays, submitUnlaunched }, signal);
         await configuration.write(context, { closed: false, firstJob: nextJob });
         crash = undefined;
       }
-      for (let looks = 0; !signal.aborted; looks += 1) {
+      while (!signal.aborted) {
         const beganMs = clock.monotonicMs();
         // One command that hangs ends no more than this look.
-        await lookAll(context, signal)
-          .then(() => (looks < FIRST_LOOKS ? submitUnlaunched(controller, signal) : undefined))
-          .catch((error) => expected(error, 'program.'));
+        await lookAll(context, signal).catch((error) => expected(error, 'program.'));
         const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, (clock.monotonicMs() - beganMs) * REST));
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);
       }
@@ -146,7 +141,7 @@ export function createSlurmController(): Role {
     keyChanges: pause.hear,
     conditions: configuration.conditions,
     health: async ({ address = '' }) => pause.isOn() || answers('slurmctld', address, PORTS.controller),
-    startMs: START_MS,
+    startMs: 60_000,
     stopMs: 10_000,
   };
 }

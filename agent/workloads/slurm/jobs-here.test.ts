@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, rmdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { eventually } from '../../../test/cluster/waits.ts';
@@ -75,4 +75,22 @@ test('a job whose script has replaced itself by a program is running until the p
   assert.deepEqual(await jobs.answer(), { running: ['19'], ended: [] });
   alive = [step];
   assert.deepEqual(await jobs.answer(), { running: [], ended: [['19', 0]] });
+});
+
+test('a job that is slow to begin is running, unless its slurmstepd is gone', async (t) => {
+  const folder = makeSandbox(t).paths.run;
+  mkdirSync(path.join(folder, 'job00020'), { recursive: true });
+  writeFileSync(path.join(folder, 'job00020', 'slurm_script'), '');
+  let nowMs = 0;
+  let alive = [{ line: 'slurmstepd: [20.batch]', parent: '/sbin/init' }];
+  const jobs = createJobsHere(
+    folder,
+    () => nowMs,
+    async () => alive,
+  );
+  await jobs.watch();
+  nowMs = 60_000;
+  assert.deepEqual(await jobs.answer(), { running: ['20'], ended: [] });
+  alive = [];
+  assert.deepEqual(await jobs.answer(), { running: [], ended: [['20', 0]] });
 });

@@ -62,16 +62,24 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
     /** Begin to look; may be called again. */
     watch,
     async answer(): Promise<JobsHere> {
+      const scripted = new Set<string>();
+      for (const name of [...present.keys()]) {
+        if ((await files.look(path.join(folder, name, 'slurm_script'))) !== undefined) scripted.add(name);
+      }
       const alive = present.size === 0 ? [] : await lines();
       // Nothing is awaited from here on: a job that ends meanwhile would be in neither list.
       const running: string[] = [];
       const ended = [...ends].map(([job, endMs]): [string, number] => [job, nowMs() - endMs]);
       for (const [name, sinceMs] of present) {
         const [, job = ''] = JOB.exec(name) ?? [];
-        // The second is a script that has put a program in its own place, by exec.
+        const step = `slurmstepd: [${job}.batch]`;
+        // The second is a script that has put a program in its own place, by exec. The third has not begun yet, on a
+        // slow machine: slurmstepd removes the script as soon as it has exited.
         const runs = alive.some(
           ({ line, parent }) =>
-            line.includes(`/${name}/slurm_script`) || parent === `slurmstepd: [${job}.batch]`,
+            line.includes(`/${name}/slurm_script`) ||
+            parent === step ||
+            (line === step && scripted.has(name)),
         );
         if (runs || nowMs() - sinceMs < BEGUN_MS) running.push(job);
         // Its remaining process keeps trying to reach a controller.

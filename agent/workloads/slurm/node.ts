@@ -15,6 +15,7 @@ import { type Hardware, hasGrown, NOT_LOOKED_AT, registrationOf } from './hardwa
 import { COMPLETED_HERE, createJobsHere, JOBS_HERE } from './jobs-here.ts';
 import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
+import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
 import { completedHere, LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
 
 export const SLURMD = '/usr/sbin/slurmd';
@@ -70,6 +71,7 @@ export function createSlurmNode(
     drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
+      [GIVEN_UP]: givenUpHere,
       // From the state that this node had as the holder, whether it takes jobs or not.
       [COMPLETED_HERE]: (_asker, _body, paths) =>
         completedHere(stateFolder({ paths }), clock.wallClock().getTime()),

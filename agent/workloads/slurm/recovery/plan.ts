@@ -78,15 +78,18 @@ export const STATE_AGE_S = 15;
 export function planRepair(
   queue: readonly Queued[],
   scripts: readonly Script[],
-  log: readonly Ended[],
+  logged: readonly Ended[],
   onNodes: OnNodes,
   takenAt: number,
 ): Repair {
+  const log = logged.filter(isFinal);
   const known = new Set(queue.flatMap(({ name, array }) => [name, array]));
   const gone = new Set(log.filter(({ task }) => task === undefined).map(({ job }) => job));
-  const news = log.filter((it) => isFinal(it) && it.endedAt >= takenAt - STATE_AGE_S);
+  const isRecent = ({ endedAt }: Ended) => endedAt >= takenAt - STATE_AGE_S;
+  const news = log.filter(isRecent);
   const arrays = new Set(queue.map(({ array }) => array));
-  const told = new Set(log.map(({ job }) => job));
+  // A node has seen the end of a job that was requeued just now, too. An older line says nothing of this run.
+  const told = new Set(logged.filter((it) => isFinal(it) || isRecent(it)).map(({ job }) => job));
   // Only the old controller knew of these exits: their results are unknown.
   const untold = [...onNodes.ended]
     .filter((job) => known.has(job) && !told.has(job))

@@ -1,8 +1,8 @@
-import { AgentError } from '../../../errors.ts';
+import { AgentError, expected } from '../../../errors.ts';
 import { clock } from '../../../host.ts';
 import { until } from '../../until.ts';
 import type { RoleContext } from '../../workload.ts';
-import { slurm } from '../commands.ts';
+import { configFile, slurm, stateFolder as stateFolderOf } from '../commands.ts';
 import type { Ended } from './ended.ts';
 import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';
@@ -19,7 +19,7 @@ import { readLost, recordLost } from './record.ts';
 import { submitAgain, submittedAgain } from './resubmit.ts';
 import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts';
 import type { Strays } from './strays.ts';
-import { type Controller, submitUnlaunched } from './unlaunched.ts';
+import type { SubmitUnlaunched } from './unlaunched.ts';
 
 const ANSWER_MS = 60_000;
 /** The time for the nodes to report their jobs; one that is off does not delay the others any longer. */
@@ -29,10 +29,10 @@ const SETTLE_MS = 3_000;
 
 interface Recovery {
   readonly context: RoleContext;
-  readonly controller: Controller;
   /** What the queue began with. */
   readonly crash: Crash;
   readonly strays: Pick<Strays, 'add'>;
+  readonly submitUnlaunched: SubmitUnlaunched;
 }
 
 /**
@@ -43,10 +43,10 @@ interface Recovery {
  * @throws AgentError `program.failed` when slurmctld fails meanwhile: nothing is lost by trying again
  */
 export async function recover(
-  { context, controller, crash, strays }: Recovery,
+  { context, crash, strays, submitUnlaunched }: Recovery,
   signal: AbortSignal,
 ): Promise<Unasked | undefined> {
-  const { stateFolder, config } = controller;
+  const [config, stateFolder] = [configFile(context.paths), stateFolderOf(context)];
   const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
   const asking = { ...context, recovery: signal };
   // At once: this controller hears of all exits from here on.
@@ -110,11 +110,9 @@ export async function recover(
     signal,
   );
   await clock.pause(SETTLE_MS, signal);
-  await submitUnlaunched(controller, signal);
-  for (const name of new Set(
-    ((await ask('sinfo', '--noheader', '--format=%R')) ?? '').split('\n').filter(Boolean),
-  ))
-    await ask('scontrol', 'update', `partitionname=${name}`, 'state=UP');
+  // If it fails here, the next look does it.
+  await submitUnlaunched(context, signal).catch((error) => expected(error, 'program.'));
+  if (!(await until(() => openPartitions(ask), ANSWER_MS, signal))) throw noAnswer();
   return unasked;
 }
 
@@ -127,6 +125,15 @@ function allTold(states: string): boolean {
 }
 
 type Ask = (...argv: [string, ...string[]]) => Promise<string | undefined>;
+
+/** @returns whether slurmctld has answered each time */
+async function openPartitions(ask: Ask): Promise<boolean> {
+  const shown = await ask('sinfo', '--noheader', '--format=%R');
+  for (const name of new Set(shown?.split('\n').filter(Boolean))) {
+    if ((await ask('scontrol', 'update', `partitionname=${name}`, 'state=UP')) === undefined) return false;
+  }
+  return shown !== undefined;
+}
 
 /** The queue would run it again, or keep its processors for a job that is gone. Those that waited for it go on. */
 async function end(job: Ended, queue: readonly Queued[], ask: Ask): Promise<void> {

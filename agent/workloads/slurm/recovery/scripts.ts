@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { files, folders, programs } from '../../../host.ts';
 import { readRecord } from '../../../own-record.ts';
 import { ENDED_LOG } from '../config.ts';
-import { endedIn } from './ended.ts';
+import { type Ended, endedIn } from './ended.ts';
 
 /** slurmctld's names: `hash.7/job.17` with `script` and `environment`; one for a whole array. */
 const HASH = /^hash\.\d$/;
@@ -56,6 +56,20 @@ export async function readEnded(stateFolder: string) {
     return endedIn(found?.bytes.toString('utf8') ?? '');
   });
   return (await Promise.all(parts)).flat();
+}
+
+/** @returns gives the jobs that have ended since it was called last; the first time, all of the current log */
+export function followEnded(): (stateFolder: string) => Promise<readonly Ended[]> {
+  let read = 0;
+  return async (stateFolder) => {
+    const log = path.join(stateFolder, ENDED_LOG);
+    const size = (await files.look(log))?.size ?? 0;
+    if (size === read) return [];
+    const bytes = (await files.readLimited(log, LOG_BYTES))?.bytes ?? Buffer.alloc(0);
+    const from = size < read ? 0 : read;
+    read = bytes.lastIndexOf('\n') + 1;
+    return endedIn(bytes.toString('utf8', from));
+  };
 }
 
 /** Start a new log of finished jobs when it is long; the previous one stays. @param reopen have slurmctld do so */

@@ -1,6 +1,6 @@
 import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
-import { controllerSaid } from './journal.ts';
+import { type Said, saidBy } from '../journal.ts';
 import { askForJobs } from './nodes.ts';
 
 /**
@@ -19,6 +19,8 @@ interface Stray {
 
 const HOUR_MS = 3_600_000;
 const SOON = 60;
+/** For a job's own report of its exit. */
+const REPORT_MS = 2_000;
 
 export interface Strays {
   add(stray: Stray): void;
@@ -33,7 +35,7 @@ export function createStrays(): Strays {
     add: (stray) => void left.set(stray.job, stray),
     async follow(context, ms, signal) {
       for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
-        if (left.size > 0) await look(context);
+        if (left.size > 0) await look(context, signal);
         // Most are short, and the others are in no hurry.
         const restMs = left.size > 0 && looks < SOON ? Math.min(leftMs, 1_000) : leftMs;
         await clock.pause(restMs, signal);
@@ -42,20 +44,27 @@ export function createStrays(): Strays {
     },
   };
 
-  async function look(context: Pick<RoleContext, 'ask'>): Promise<void> {
+  async function look(context: Pick<RoleContext, 'ask'>, signal: AbortSignal): Promise<void> {
     looks += 1;
     const { running, ended } = await askForJobs(context, HOUR_MS);
-    for (const [job, stray] of left) {
-      // A node that does not answer says nothing of its jobs.
-      if (running.has(job) || !ended.has(job)) continue;
-      await ((await endedBySlurm(job)) ? stray.again() : stray.done());
+    // A node that does not answer says nothing of its jobs.
+    const over = [...left].filter(([job]) => !running.has(job) && ended.has(job));
+    if (over.length === 0) return;
+    await clock.pause(REPORT_MS, signal);
+    const said = await saidBy('role-slurm-controller', 60);
+    for (const [job, stray] of over) {
+      await (endedBySlurm(job, said) ? stray.again() : stray.done());
       left.delete(job);
     }
   }
 }
 
-/** slurmctld says so when it ends a job that it does not expect on a node; see validate_jobs_on_node in its node_mgr.c. */
-async function endedBySlurm(job: string): Promise<boolean> {
-  const met = new RegExp(`(?:Orphan|Registered PENDING) .*JobId=${job}\\b`);
-  return (await controllerSaid()).some((line) => met.test(line));
+/**
+ * slurmctld says so when it ends a job that it does not expect on a node; see validate_jobs_on_node in its node_mgr.c. A
+ * script that had exited by then still reports that, while one that is ended does not (batch_finish in mgr.c). Pure.
+ */
+export function endedBySlurm(job: string, said: readonly Pick<Said, 'text'>[]): boolean {
+  const met = new RegExp(`^error: (?:Orphan|Registered PENDING) .*(?:Job|Step)Id=${job}\\b`);
+  const exited = new RegExp(`^_?job_complete: (?:JobId=${job} WEXITSTATUS|invalid JobId=${job}$)`);
+  return said.some(({ text }) => met.test(text)) && !said.some(({ text }) => exited.test(text));
 }

@@ -1,39 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cancelledByNodes, neverBegun } from './unlaunched.ts';
+import { cancelledByNodes } from './unlaunched.ts';
 
-/** As slurmctld 24.11.5 logs them. */
-const refused = (job: number) =>
-  `slurmctld: _slurm_rpc_requeue: Requeue of JobId=${job} returned an error: Requested operation is presently disabled`;
-const cancelled = (job: number, user = 0) =>
-  `slurmctld: _slurm_rpc_kill_job: REQUEST_KILL_JOB JobId=${job} uid ${user}`;
+/** Whether job 7, which its node cancelled at 100 s, is submitted again. @param ends state and second */
+function isSubmitted(...ends: (readonly [string, number])[]): boolean {
+  const log = ends.map(([state, endedAt]) => ({ job: '7', name: '7', state, endedAt }));
+  return cancelledByNodes([['7', 20_000]], log, 120_000).length > 0;
+}
 
-test('a node has cancelled a job when root did so right after a refused requeue', () => {
-  assert.deepEqual([...cancelledByNodes([refused(7), cancelled(7), cancelled(7), refused(8)])], ['7']);
+test('a job that its node has cancelled is submitted again, also when SLURM had requeued it', () => {
+  assert.equal(isSubmitted(['CANCELLED', 100]), true);
+  assert.equal(isSubmitted(['NODE_FAIL', 90], ['CANCELLED', 100]), true);
 });
 
-test('a job that its user or an operator has cancelled stays cancelled', () => {
-  const said = [
-    ...[cancelled(7)],
-    ...[refused(8), cancelled(8, 20001), cancelled(8)],
-    ...[cancelled(9), refused(9), cancelled(9)],
-  ];
-  assert.deepEqual([...cancelledByNodes(said)], []);
+test('a job that its user has cancelled, before or long after, stays cancelled', () => {
+  assert.equal(isSubmitted(['CANCELLED', 95]), false);
+  assert.equal(isSubmitted(['CANCELLED', 99], ['CANCELLED', 100]), false);
+  assert.equal(isSubmitted(['CANCELLED', 160]), false);
 });
 
-test('a comment that quotes such a line proves nothing', () => {
-  const quoted = `slurmctld: _update_job: setting comment to ${refused(7)} for JobId=8`;
-  assert.deepEqual([...cancelledByNodes([quoted, cancelled(7)])], []);
-});
-
-test('a job that had ended under the former controller is not submitted again', () => {
-  const log = '7 CANCELLED,8 NODE_FAIL,8 CANCELLED,9 CANCELLED,9 CANCELLED,10 COMPLETED,11 CANCELLED'
-    .split(',')
-    .map((end) => end.split(' '))
-    .map(([job = '', state = '']) => ({ job, name: job, state, endedAt: 0 }));
-  const found = neverBegun(new Set(['7', '8', '9', '10']), log);
-  assert.deepEqual(
-    found.map(({ job }) => job),
-    ['7', '8'],
-  );
+test('a job that is still in the queue, or has run, is left alone', () => {
+  assert.equal(isSubmitted(), false);
+  assert.equal(isSubmitted(['COMPLETED', 100]), false);
 });

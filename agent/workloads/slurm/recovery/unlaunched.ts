@@ -1,81 +1,79 @@
-/**
- * Batch jobs whose launch was on its way when the former controller ended. slurmd starts a job only after it has confirmed
- * the launch; when nobody listens, it asks the next controller to requeue the job, and cancels it if that is refused, as it
- * is without `--requeue` (24.11: `_rpc_batch_job` and `_launch_job_fail` in req.c). Such a job never began.
- */
+/** Batch jobs that a node has cancelled before they began (given-up.ts) are submitted again. */
 import { clock } from '../../../host.ts';
-import { slurm } from '../commands.ts';
+import type { RoleContext } from '../../workload.ts';
+import { configFile, slurm, stateFolder } from '../commands.ts';
 import { type Ended, isFinal } from './ended.ts';
-import { controllerSaid } from './journal.ts';
+import { GIVEN_UP, type GivenUp, givenUp, KEPT_MINUTES } from './given-up.ts';
+import { askForJobs } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { submitAgain } from './resubmit.ts';
-import { readEnded, scriptsIn } from './scripts.ts';
+import { followEnded, readEnded, scriptsIn } from './scripts.ts';
 
-const REFUSED =
-  /^(?:\w+: )?_slurm_rpc_requeue: Requeue of JobId=(\d+) returned an error: Requested operation is presently disabled/;
-const CANCELLED = /^(?:\w+: )?_slurm_rpc_kill_job: REQUEST_KILL_JOB JobId=(\d+) uid (\d+)$/;
+const KEPT_MS = KEPT_MINUTES * 60_000;
+/** Nodes are asked so often after a cancel: one may not answer at first. */
+const TRIES = 3;
+/** Of the end of a job, from the line of its node: the log has whole seconds, and slurmd tries for half a minute. */
+const [EARLIEST_MS, LATEST_MS] = [-2_000, 35_000];
+
+type Context = Pick<RoleContext, 'ask' | 'paths'>;
+
+/** Call it again and again; it costs one `stat` while no job ends. @throws AgentError `program.timeout` */
+export type SubmitUnlaunched = (context: Context, signal: AbortSignal) => Promise<void>;
+
+export function createSubmitUnlaunched(): SubmitUnlaunched {
+  const newEnds = followEnded();
+  let tries = 0;
+  return async (context, signal) => {
+    const wallMs = clock.wallClock().getTime();
+    const isNews = ({ state, endedAt }: Ended) => state === 'CANCELLED' && wallMs - endedAt * 1_000 < KEPT_MS;
+    if ((await newEnds(stateFolder(context))).some(isNews)) tries = TRIES;
+    if (tries === 0) return;
+    tries -= 1;
+    const told = (await context.ask(GIVEN_UP)).flatMap((answer) => givenUp.safeParse(answer).data ?? []);
+    if (told.length === 0) return;
+    const { running, ended } = await askForJobs(context, KEPT_MS);
+    const recorded = new Set((await readLost(stateFolder(context))).map(({ was }) => was));
+    for (const it of cancelledByNodes(told, await readEnded(stateFolder(context)), wallMs)) {
+      if (!recorded.has(it.name))
+        await submitOnce(it, running.has(it.job) || ended.has(it.job), context, signal);
+    }
+  };
+}
 
 /**
- * The jobs that root has cancelled after their requeue was refused, and that nobody had cancelled before. Pure.
+ * The ends that are the work of a node. Its user may have cancelled such a job before, or the node's cancel got lost. Pure.
  *
- * @param said lines of this controller's log
- * @returns numbers
+ * @param wallMs when the nodes were asked
  */
-export function cancelledByNodes(said: readonly string[]): ReadonlySet<string> {
-  const [refused, cancelled, found] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  for (const line of said) {
-    const [, asked] = REFUSED.exec(line) ?? [];
-    if (asked !== undefined) refused.add(asked);
-    const [, job, user] = CANCELLED.exec(line) ?? [];
-    if (job === undefined || cancelled.has(job)) continue;
-    cancelled.add(job);
-    if (refused.has(job) && user === '0') found.add(job);
-  }
-  return found;
+export function cancelledByNodes(told: GivenUp, log: readonly Ended[], wallMs: number): readonly Ended[] {
+  return [...new Map(told)].flatMap(([job, agoMs]) => {
+    const [end, another] = log.filter((it) => it.job === job && isFinal(it));
+    if (end?.state !== 'CANCELLED' || another !== undefined) return [];
+    const afterMs = end.endedAt * 1_000 - (wallMs - agoMs);
+    return afterMs >= EARLIEST_MS && afterMs <= LATEST_MS ? [end] : [];
+  });
 }
 
-/** Those of them that had not ended under the former controller already. Pure. */
-export function neverBegun(cancelled: ReadonlySet<string>, log: readonly Ended[]): readonly Ended[] {
-  const ends = Map.groupBy(
-    log.filter((it) => cancelled.has(it.job) && isFinal(it)),
-    ({ job }) => job,
-  );
-  return [...ends.values()].flatMap((all) => (all.length === 1 && all[0]?.state === 'CANCELLED' ? all : []));
-}
-
-export interface Controller {
-  /** As it was restored; slurmctld works in it by now. */
-  readonly stateFolder: string;
-  /** slurm.conf */
-  readonly config: string;
-  /** ms since the epoch: before this slurmctld started. */
-  readonly sinceMs: number;
-}
-
-/** Submit them again, each at most once. Jobs that wait for the success of one then wait for the new one. */
-export async function submitUnlaunched(
-  { stateFolder, config, sinceMs }: Controller,
+/** @param hasBegun on another node, where SLURM had sent it meanwhile: it is only listed */
+async function submitOnce(
+  { job, name: was, task }: Ended,
+  hasBegun: boolean,
+  context: Context,
   signal: AbortSignal,
 ): Promise<void> {
-  const cancelled = cancelledByNodes(await controllerSaid(sinceMs));
-  if (cancelled.size === 0) return;
-  const recorded = new Set((await readLost(stateFolder)).map(({ was }) => was));
-  // slurmctld keeps a script for five minutes after the end of its job.
-  const scripts = await scriptsIn(stateFolder);
-  for (const { job, name: was, task } of neverBegun(cancelled, await readEnded(stateFolder))) {
-    if (recorded.has(was)) continue;
-    const at = clock.wallClock().toISOString();
-    await recordLost(stateFolder, { was, at, reason: 'its launch was interrupted: submit it again' });
-    const folder = scripts.find((script) => script.job === (task?.array ?? job))?.folder;
-    if (folder === undefined) continue;
-    const script = { job: was, folder, endedTasks: new Set<number>(), onlyTask: task?.index };
-    const lost = await submitAgain(script, new Map(), config, signal);
-    if (lost === undefined) continue;
-    await recordLost(stateFolder, lost);
-    if (lost.now !== undefined) await handOver(was, lost.now, { config, signal });
-  }
+  const [state, config] = [stateFolder(context), configFile(context.paths)];
+  const reason = 'a node cancelled it for a launch that was interrupted; check whether it ran';
+  // First, so that a crash in between lists the job, and does not submit it twice.
+  await recordLost(state, { was, at: clock.wallClock().toISOString(), reason });
+  const folder = (await scriptsIn(state)).find((script) => script.job === (task?.array ?? job))?.folder;
+  if (hasBegun || folder === undefined) return;
+  const script = { job: was, folder, endedTasks: new Set<number>(), onlyTask: task?.index };
+  const lost = await submitAgain(script, new Map(), config, signal);
+  if (lost !== undefined) await recordLost(state, lost);
+  if (lost?.now !== undefined) await handOver(was, lost.now, { config, signal });
 }
 
+/** Jobs that waited for the success of the one wait for the other. */
 async function handOver(was: string, now: string, how: Parameters<typeof slurm>[1]): Promise<void> {
   const shown = await slurm(['squeue', '--all', '--noheader', '--format=%i|%Q|%E'], how);
   const failed = `afterok:${was}(failed)`;
