@@ -10,7 +10,7 @@ import { submitAgain } from './resubmit.ts';
 import { followEnded, readEnded, scriptsIn } from './scripts.ts';
 
 const KEPT_MS = KEPT_MINUTES * 60_000;
-/** Nodes are asked so often after a cancel: one may not answer at first. */
+/** Questions to the nodes after a cancel: one may not answer at first. */
 const TRIES = 3;
 /** Of the end of a job, from the line of its node: the log has whole seconds, and slurmd tries for half a minute. */
 const [EARLIEST_MS, LATEST_MS] = [-2_000, 35_000];
