@@ -51,13 +51,10 @@ export async function diskImage(options: AssembleOptions): Promise<DiskImage> {
   assertRoom(root, plan);
   const layout = diskLayout(plan.diskBytes, plan.rootBytes);
   const table = await partitionTable(layout, ids, workFolder, signal);
-  const chain = await bootChain(options, GRUB_STUB);
-  const esp = await makeEsp(chain, {
+  const esp = makeEsp(bootChain(options, GRUB_STUB), {
     size: layout.esp.length,
     volume: ids.espVolume,
     epoch,
-    workFolder,
-    signal,
   });
   const boot = biosBoot(
     await root.read('/usr/lib/grub/i386-pc/boot.img'),

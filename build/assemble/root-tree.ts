@@ -7,14 +7,16 @@ import { OperatorError } from '../errors.ts';
 import type { files } from '../host.ts';
 import { type InstalledPackage, parseDpkgStatus } from '../rootfs/dpkg-status.ts';
 import { ACCOUNT_FILES, withUsers } from './accounts.ts';
+import { type DiskImage, inOrder, wholeImage } from './segments.ts';
 import type { Tree } from './tree/node.ts';
 import { applyOverlay } from './tree/overlay.ts';
-import { WindowReader } from './window-reader.ts';
 
 export interface RootTree {
   readonly tree: Tree;
   readonly packages: readonly InstalledPackage[];
-  /** A whole file of the tree. @throws Error when it is not there */
+  /** The content of a file, which stays where it is. @throws Error when it is not there */
+  readonly file: (path: string) => DiskImage;
+  /** The same in memory. */
   readonly read: (path: string) => Promise<Buffer>;
 }
 
@@ -57,7 +59,7 @@ export async function makeRootTree(input: RootTreeInput): Promise<RootTree> {
     },
     epoch,
   );
-  const read = (path: string) => readWhole(tree, path);
+  const read = async (path: string) => await wholeImage(contentOf(tree, path));
   const users = plan.layers.flatMap((layer) => layer.users ?? []);
   for (const file of ACCOUNT_FILES) {
     const node = tree.get(file.slice(1));
@@ -68,7 +70,7 @@ export async function makeRootTree(input: RootTreeInput): Promise<RootTree> {
   }
   const installed = parseDpkgStatus((await read('/var/lib/dpkg/status')).toString('utf8'));
   refuseInsecure(plan, installed);
-  return { tree, read, packages: installed };
+  return { tree, file: (path) => contentOf(tree, path), read, packages: installed };
 }
 
 /** A plan names packages; their versions are known only once apt has chosen them. */
@@ -102,7 +104,7 @@ function aptSourcesOfNode(plan: Plan): string {
   return `${stanza(node.mirror, [release, updates])}\n${stanza(node.securityMirror, [security])}`;
 }
 
-async function readWhole(tree: Tree, path: string): Promise<Buffer> {
+function contentOf(tree: Tree, path: string): DiskImage {
   let node = tree.get(path.replace(/^\/+/, ''));
   for (let hops = 0; node?.kind === 'symlink' && hops < 8; hops++) {
     const folder = path.slice(0, path.lastIndexOf('/'));
@@ -110,7 +112,6 @@ async function readWhole(tree: Tree, path: string): Promise<Buffer> {
     node = tree.get(path.replace(/^\/+/, ''));
   }
   if (node?.kind !== 'file') throw new Error(`the image has no file ${path}`);
-  if (node.source === undefined) return Buffer.alloc(0);
-  if (node.source instanceof Uint8Array) return Buffer.from(node.source);
-  return await new WindowReader(node.source.handle).read(node.source.position, node.size);
+  const { size, source } = node;
+  return inOrder(size, source === undefined ? [] : [{ offset: 0, length: size, source }]);
 }

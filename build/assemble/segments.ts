@@ -117,10 +117,13 @@ export async function eachPiece(image: DiskImage, take: (piece: Piece) => Promis
   await Promise.all(underWay.map(({ taken }) => taken));
 }
 
-/** All bytes of an image whose data is already in memory. */
+/** All bytes of a small image. */
 export async function wholeImage({ size, segments }: DiskImage): Promise<Buffer> {
   const bytes = Buffer.alloc(size);
-  for (const segment of segments) await copyInto(bytes, 0, size, segment, new Map());
+  for (const { offset, length, source } of segments) {
+    if (source instanceof Uint8Array) bytes.set(source.subarray(0, length), offset);
+    else await new WindowReader(source.handle, 0).copy(source.position, length, bytes, offset);
+  }
   return bytes;
 }
 

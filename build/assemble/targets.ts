@@ -6,7 +6,6 @@ import type { Plan, Target } from '../definition/plan.ts';
 import type { DiskIdentifiers } from './disk/identifiers.ts';
 import { assembleDocker } from './docker/docker-archive.ts';
 import { assembleIso } from './iso/iso-image.ts';
-import { LIVE_PROGRAMS } from './live/squashfs.ts';
 import type { AssembleOptions } from './options.ts';
 import { assembleQcow2, diskFiles } from './qcow2-image.ts';
 import { assembleUsb, bmapOf } from './usb/usb-image.ts';
@@ -36,7 +35,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
   qcow2: {
     suffix: '',
     extension: 'qcow2',
-    programs: ['sfdisk', 'mkfs.vfat', 'mmd', 'mcopy'],
+    programs: ['sfdisk'],
     ownFiles: diskFiles,
     assemble: assembleQcow2,
   },
@@ -51,7 +50,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
     suffix: '-usb',
     extension: 'img.zst',
     system: '-metal',
-    programs: LIVE_PROGRAMS,
+    programs: [],
     ownFiles: diskFiles,
     inputs: ({ name }) => [LIVE_FILES, sampleFiles(name)],
     besides: (file) => [bmapOf(file)],
@@ -62,7 +61,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
     suffix: '-iso',
     extension: 'iso',
     system: '-metal',
-    programs: [...LIVE_PROGRAMS, 'xorriso'],
+    programs: ['xorriso'],
     ownFiles: diskFiles,
     inputs: () => LIVE_FILES,
     appends: true,

@@ -170,7 +170,7 @@ describe('bad input', () => {
   test('a missing program is named before any work is done', async () => {
     for (const [program, args, ...words] of [
       ['mmdebstrap', [], /not installed: mmdebstrap/, /fix: .*doctor --fix/],
-      ['mcopy', [], /not installed: mcopy/, /fix: .*doctor --fix/],
+      ['xorriso', ['--target=iso'], /not installed: xorriso/, /fix: .*doctor --fix/],
       [
         'packer',
         ['--engine=packer'],

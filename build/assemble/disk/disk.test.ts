@@ -3,10 +3,9 @@ import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { matchesGolden } from '../../../qemu/golden.ts';
-import { inOrder, type Segment, wholeImage } from '../segments.ts';
-import { call, EPOCH, freshFolder, needs, output, writeRaw } from '../testing/images.ts';
+import { inOrder, type Segment } from '../segments.ts';
+import { freshFolder, needs, output, writeRaw } from '../testing/images.ts';
 import { biosBoot } from './bios-boot.ts';
-import { makeEsp } from './esp.ts';
 import { GRUB_STUB, grubMenu } from './grub-config.ts';
 import { diskIdentifiers } from './identifiers.ts';
 import { diskLayout, partitionTable } from './partitions.ts';
@@ -106,63 +105,6 @@ test('an oversized core image and invalid code are refused', () => {
   assert.doesNotThrow(() => biosBoot(bootImage(), Buffer.alloc(MIB), LAYOUT, []));
   assert.throws(() => biosBoot(Buffer.alloc(512), Buffer.alloc(512), LAYOUT, []), /boot.img is not GRUB's/);
   assert.throws(() => biosBoot(Buffer.alloc(100), Buffer.alloc(512), LAYOUT, []), /boot.img is not GRUB's/);
-});
-
-const ESP_TOOLS = needs('mkfs.vfat', 'fsck.vfat', 'mcopy', 'mdir');
-const FILES = [
-  { path: 'EFI/BOOT/BOOTX64.EFI', bytes: Buffer.alloc(900_000, 'shim ') },
-  { path: 'EFI/debian/grub.cfg', bytes: Buffer.from('configfile x\n') },
-];
-
-test(
-  'the EFI system partition is a clean file system with its files, their times and its id',
-  ESP_TOOLS,
-  async (t) => {
-    const folder = freshFolder(t);
-    const options = { size: 64 * MIB, volume: 'cafe0123', epoch: EPOCH, workFolder: folder };
-    const esp = await wholeImage(await makeEsp(FILES, options));
-    assert.equal(esp.length, 64 * MIB);
-    assert.deepEqual(await fs.readdir(folder), []);
-    const image = path.join(folder, 'esp.raw');
-    await fs.writeFile(image, esp);
-    const { status, stdout } = call(['fsck.vfat', '-n', image]);
-    assert.equal(status, 0, stdout);
-    const env = { MTOOLSRC: '/dev/null', MTOOLS_SKIP_CHECK: '1' };
-    const listed = output(['mdir', '-i', image, '-/', '::'], { env });
-    assert.match(listed, /Volume Serial Number is CAFE-0123/);
-    assert.match(listed, /grub +cfg +13 2023-11-14 +22:13/);
-    assert.doesNotMatch(listed.replaceAll('2023-11-14', ''), /\d{4}-\d\d-\d\d/);
-    for (const { path: name, bytes } of FILES) {
-      const copy = path.join(folder, 'copy');
-      output(['mcopy', '-n', '-i', image, `::/${name}`, copy], { env });
-      assert.ok((await fs.readFile(copy)).equals(bytes), name);
-      await fs.rm(copy);
-    }
-  },
-);
-
-test('the EFI system partition does not depend on the time or time zone', ESP_TOOLS, async (t) => {
-  const options = { size: 64 * MIB, volume: 'cafe0123', epoch: EPOCH, workFolder: freshFolder(t) };
-  const first = await wholeImage(await makeEsp(FILES, options));
-  const zone = process.env.TZ;
-  process.env.TZ = 'Asia/Tokyo';
-  t.after(() => {
-    if (zone === undefined) delete process.env.TZ;
-    else process.env.TZ = zone;
-  });
-  // FAT counts in steps of two seconds: a time that leaks in would show.
-  await new Promise((resolve) => setTimeout(resolve, 2100));
-  assert.ok(first.equals(await wholeImage(await makeEsp(FILES, options))));
-});
-
-test('files that do not fit are an error and leave nothing in the work folder', ESP_TOOLS, async (t) => {
-  const folder = freshFolder(t);
-  const options = { size: 34 * MIB, volume: 'cafe0123', epoch: EPOCH, workFolder: folder };
-  await assert.rejects(
-    makeEsp([{ path: 'EFI/big', bytes: Buffer.alloc(40 * MIB) }], options),
-    /mcopy failed/,
-  );
-  assert.deepEqual(await fs.readdir(folder), []);
 });
 
 const MENU = grubMenu({ title: 'Cluster-OS (debian-13)' });

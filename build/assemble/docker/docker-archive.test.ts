@@ -21,7 +21,7 @@ async function assemble(name: string, tree: Tree = TREE): Promise<Buffer> {
   const plan = planOf('http://mirror.example/debian', {}, { targets: ['docker'] });
   await assembleDocker(name, {
     plan,
-    root: { tree, packages: [], read: () => Promise.reject(new Error('not asked')) },
+    root: { tree, packages: [], file: assert.fail, read: assert.fail },
     ids: diskIdentifiers('unused'),
     epoch: EPOCH,
     workFolder: '/nowhere',

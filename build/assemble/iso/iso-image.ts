@@ -14,7 +14,7 @@ import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
 import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
 import type { AssembleOptions } from '../options.ts';
-import { wholeImage } from '../segments.ts';
+import { type DiskImage, imageOf, wholeImage } from '../segments.ts';
 
 const MIB = 1024 * 1024;
 
@@ -56,22 +56,22 @@ function discIdentifiers({ ids }: AssembleOptions): DiskIdentifiers {
 
 /** What is on the disc beside the squashfs, and what xorriso puts around its files. */
 async function placeFiles(tree: string, options: AssembleOptions) {
-  const { root, plan, epoch, workFolder, signal } = options;
+  const { root, plan, epoch } = options;
   const ids = discIdentifiers(options);
   const label = discLabel(ids.disk);
   const placed: Placed[] = [];
-  for (const { path: name, bytes } of await mediumFiles(options, `LABEL=${label}`)) {
-    placed.push(await place(tree, name, bytes));
+  for (const { path: name, content } of await mediumFiles(options, `LABEL=${label}`)) {
+    placed.push(await place(tree, name, content));
   }
-  placed.push(await place(tree, CD_IMAGE, await root.read('/usr/lib/clusteros/boot/cd.img')));
-  const hybrid = await place(tree, 'hybrid.img', await root.read('/usr/lib/grub/i386-pc/boot_hybrid.img'));
+  placed.push(await place(tree, CD_IMAGE, root.file('/usr/lib/clusteros/boot/cd.img')));
+  const hybrid = await place(tree, 'hybrid.img', root.file('/usr/lib/grub/i386-pc/boot_hybrid.img'));
   const stub = `search --no-floppy --set=root --label ${label}\nconfigfile ($root)/${GRUB_MENU}\n`;
-  const contents = await bootChain(options, stub);
+  const contents = bootChain(options, stub);
   // GRUB takes the disc itself for the place that it was started from, where El Torito's image was.
-  placed.push(await place(tree, `${plan.base.secureBoot.grubFolder}/grub.cfg`, Buffer.from(stub)));
-  const size = 34 * MIB + Math.ceil(contents.reduce((sum, { bytes }) => sum + bytes.length, 0) / MIB) * MIB;
-  const volume = await makeEsp(contents, { size, volume: ids.espVolume, epoch, workFolder, signal });
-  return { placed, hybrid, esp: await place(tree, 'esp.img', await wholeImage(volume)) };
+  placed.push(await place(tree, `${plan.base.secureBoot.grubFolder}/grub.cfg`, imageOf(Buffer.from(stub))));
+  const size = 34 * MIB + Math.ceil(contents.reduce((sum, { content }) => sum + content.size, 0) / MIB) * MIB;
+  const volume = makeEsp(contents, { size, volume: ids.espVolume, epoch });
+  return { placed, hybrid, esp: await place(tree, 'esp.img', volume) };
 }
 
 interface Placed {
@@ -81,10 +81,10 @@ interface Placed {
   readonly source: string;
 }
 
-async function place(tree: string, name: string, bytes: Uint8Array): Promise<Placed> {
+async function place(tree: string, name: string, content: DiskImage): Promise<Placed> {
   const source = path.join(tree, name.replaceAll('/', '_'));
   await files.makeFolder(tree);
-  await files.writeScratch(source, [bytes]);
+  await files.writeScratch(source, [await wholeImage(content)]);
   return { path: name, source };
 }
 

@@ -2,7 +2,6 @@
 
 import { INSTALL_FILE, type InstallFile } from '../../../agent/installer/image-folder.ts';
 import { smallestDisk } from '../../../image-layers/state.ts';
-import { bothOrNeither } from '../../both-or-neither.ts';
 import { biosBoot } from '../disk/bios-boot.ts';
 import { bootChain, makeEsp } from '../disk/esp.ts';
 import { GRUB_STUB } from '../disk/grub-config.ts';
@@ -12,12 +11,10 @@ import { assertRoom, smallestRootFileSystem } from '../root-file-system.ts';
 import { type DiskImage, imageOf } from '../segments.ts';
 import type { AddFile } from '../squashfs/write.ts';
 import { mapImage, type Stretch } from './image-map.ts';
-import { ext4Tables, fatTables } from './tables.ts';
+import { ext4Tables, fatInUse } from './tables.ts';
 
 const FOLDER = 'install';
 const ROOT_FILE = 'root.ext4';
-
-type Watch = Pick<AssembleOptions, 'signal' | 'onProgress'>;
 
 /** The table's place does not depend on the disk: any size will do. */
 const SOME_DISK = 2 ** 33;
@@ -26,27 +23,26 @@ const CODE_END = 440;
 /** Adds the folder of the installer to a squashfs. */
 export async function addInstallSource(add: AddFile, options: AssembleOptions): Promise<void> {
   const { root, ids, plan } = options;
-  const put = async (file: string, image: DiskImage, zeros: readonly Stretch[], by: Watch = options) => {
+  const put = async (file: string, image: DiskImage, zeros: readonly Stretch[]) => {
     const take = add({ path: `${FOLDER}/${file}`, mode: 0o644, size: image.size });
     const map = await mapImage(image, zeros, async (piece) => {
-      by.signal.throwIfAborted();
+      options.signal.throwIfAborted();
       await take(piece);
-      if (file === ROOT_FILE) by.onProgress?.(piece.offset, image.size);
+      if (file === ROOT_FILE) options.onProgress?.(piece.offset, image.size);
     });
     return { file, map };
   };
   const putWhole = (file: string, bytes: Uint8Array) =>
     put(file, imageOf(bytes), [{ from: 0, to: bytes.length }]);
   assertRoom(root, plan);
-  const [[esp, esp4096], system] = await bothOrNeither(
-    options.signal,
-    (signal) => espVolumes({ ...options, signal }),
-    async (signal) => {
-      const image = smallestRootFileSystem(options);
-      return await put(ROOT_FILE, image, ext4Tables(image), { ...options, signal });
-    },
-  );
+  const image = smallestRootFileSystem(options);
+  const system = await put(ROOT_FILE, image, ext4Tables(image));
   const layout = diskLayout(SOME_DISK, plan.rootBytes);
+  const putEsp = (file: string, sector: 512 | 4096) => {
+    const shape = { size: layout.esp.length, sector, volume: ids.espVolume, epoch: options.epoch };
+    const esp = makeEsp(bootChain(options, GRUB_STUB), shape);
+    return put(file, esp, [fatInUse(esp)]);
+  };
   const table = { offset: 0, length: 512, source: Buffer.alloc(512) };
   const [code, core] = biosBoot(
     await root.read('/usr/lib/grub/i386-pc/boot.img'),
@@ -76,8 +72,8 @@ export async function addInstallSource(add: AddFile, options: AssembleOptions): 
         type: PARTITION_TYPES.esp,
         uuid: ids.esp,
         ...layout.esp,
-        content: await put('esp.img', esp, [fatTables(esp)]),
-        content4096: await put('esp4096.img', esp4096, [fatTables(esp4096)]),
+        content: await putEsp('esp.img', 512),
+        content4096: await putEsp('esp4096.img', 4096),
       },
       {
         name: 'root-a',
@@ -89,13 +85,4 @@ export async function addInstallSource(add: AddFile, options: AssembleOptions): 
     ],
   };
   await putWhole(INSTALL_FILE, Buffer.from(`${JSON.stringify(described)}\n`));
-}
-
-/** The EFI system partition of the disk, for sectors of 512 and of 4096 bytes. */
-async function espVolumes(options: AssembleOptions): Promise<[DiskImage, DiskImage]> {
-  const { ids, epoch, workFolder, signal } = options;
-  const contents = await bootChain(options, GRUB_STUB);
-  const size = diskLayout(SOME_DISK, options.plan.rootBytes).esp.length;
-  const common = { size, volume: ids.espVolume, epoch, workFolder, signal };
-  return [await makeEsp(contents, common), await makeEsp(contents, { ...common, sector: 4096 })];
 }

@@ -1,9 +1,10 @@
 /** What starts the live system: the files that GRUB reads, the same on a stick and on a disc. */
 import * as path from 'node:path';
 import { files } from '../../host.ts';
-import type { EspFile } from '../disk/esp.ts';
 import { KERNEL_COMMAND_LINE } from '../disk/grub-config.ts';
+import type { FatFile } from '../fat/build.ts';
 import type { AssembleOptions } from '../options.ts';
+import { imageOf } from '../segments.ts';
 import { initrdArchive } from './initrd.ts';
 
 /** How the initramfs finds the medium: `PARTUUID=...` or `LABEL=...`. */
@@ -15,14 +16,14 @@ export const GRUB_MENU = 'boot/grub/clusteros.cfg';
 export async function mediumFiles(
   { root, plan, epoch }: Pick<AssembleOptions, 'root' | 'plan' | 'epoch'>,
   name: MediumName,
-): Promise<EspFile[]> {
+): Promise<FatFile[]> {
   const script = await files.readText(path.join(import.meta.dirname, 'live-boot.sh'));
   const archive = initrdArchive([{ path: 'scripts/clusteros-live', mode: 0o644, text: script }], epoch);
   return [
-    { path: GRUB_MENU, bytes: Buffer.from(liveMenu(name, `Cluster-OS (${plan.base.name})`)) },
-    { path: 'live/vmlinuz', bytes: await root.read('/vmlinuz') },
-    { path: 'live/initrd.img', bytes: await root.read('/initrd.img') },
-    { path: 'live/live.img', bytes: archive },
+    { path: GRUB_MENU, content: imageOf(Buffer.from(liveMenu(name, `Cluster-OS (${plan.base.name})`))) },
+    { path: 'live/vmlinuz', content: root.file('/vmlinuz') },
+    { path: 'live/initrd.img', content: root.file('/initrd.img') },
+    { path: 'live/live.img', content: imageOf(archive) },
   ];
 }
 

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { freshFolder, needs, node } from '../testing/images.ts';
+import { freshFolder, node } from '../testing/images.ts';
 import { liveOptions } from '../testing/live.ts';
-import { LIVE_PROGRAMS, liveSquashfs } from './squashfs.ts';
+import { liveSquashfs } from './squashfs.ts';
 
-test('a full disk is reported as such', needs(...LIVE_PROGRAMS), async (t) => {
+test('a full disk is reported as such', async (t) => {
   const options = liveOptions(freshFolder(t), 'usb');
   await fs.symlink('/dev/full', path.join(options.workFolder, `live-${options.ids.disk}.squashfs.part`));
   await assert.rejects(liveSquashfs(options), { code: 'disk.full', exit: 'storage' });
 });
 
-test('a truncated source is reported and leaves no squashfs', needs(...LIVE_PROGRAMS), async (t) => {
+test('a truncated source is reported and leaves no squashfs', async (t) => {
   const folder = freshFolder(t);
   const options = liveOptions(folder, 'usb');
   const source = path.join(folder, 'source');

@@ -10,8 +10,6 @@ import type { AssembleOptions } from '../options.ts';
 import { writeSquashfs } from '../squashfs/write.ts';
 import { addInstallSource } from './install-source.ts';
 
-export const LIVE_PROGRAMS = ['mkfs.vfat', 'mmd', 'mcopy'] as const;
-
 /** Both media of one build carry the same squashfs: it is made once. @returns its path in the work folder */
 export async function liveSquashfs(options: AssembleOptions): Promise<string> {
   const { ids, workFolder } = options;

@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { test } from 'node:test';
+import { makeEsp } from '../disk/esp.ts';
 import { buildExt4 } from '../ext4/build.ts';
-import { wholeImage } from '../segments.ts';
+import { imageOf, isZero, wholeImage } from '../segments.ts';
 import { EPOCH, file, folder, freshFolder, needs, output } from '../testing/images.ts';
 import { chance } from '../testing/live.ts';
 import { mapImage } from './image-map.ts';
-import { ext4Tables, fatTables } from './tables.ts';
+import { ext4Tables, fatInUse } from './tables.ts';
 
 const MIB = 2 ** 20;
 
@@ -52,22 +53,16 @@ test('an ext4 written by its map is clean on a used disk', needs('e2fsck', 'dump
   assert.equal(seen, 16);
 });
 
-test('the tables of a FAT end where its first file can begin', needs('mkfs.vfat'), async (t) => {
-  const name = path.join(freshFolder(t), 'fat');
-  for (const [bits, sector] of [
-    ['32', '512'],
-    ['16', '512'],
-    ['16', '4096'],
-  ] as const) {
-    await fs.rm(name, { force: true });
-    output(['mkfs.vfat', '-C', '-F', bits, '-S', sector, name, '65536']);
-    const bytes = await fs.readFile(name);
-    const { from, to } = fatTables({ segments: [{ offset: 0, length: bytes.length, source: bytes }] });
-    assert.equal(from, 0);
-    assert.ok(
-      bytes.subarray(to).every((byte) => byte === 0),
-      `FAT${bits} with ${sector}`,
-    );
-    assert.ok(to > 32 * 1024 && to < 3 * MIB, `FAT${bits} with ${sector}: ${to}`);
-  }
+test('the zeros within a file of a FAT are written to a used disk', async () => {
+  const content = imageOf(Buffer.concat([chance('head', 100), Buffer.alloc(5 * MIB), chance('tail', 100)]));
+  const volume = makeEsp([{ path: 'live/vmlinuz', content }], {
+    size: 64 * MIB,
+    volume: 'cafe0123',
+    epoch: EPOCH,
+  });
+  const { ranges } = await mapImage(volume, [fatInUse(volume)], async () => {});
+  const [{ offset = -1, length = 0 } = {}, another] = ranges;
+  assert.deepEqual([offset, another], [0, undefined]);
+  const bytes = await wholeImage(volume);
+  assert.ok(isZero(bytes.subarray(length)) && length < 7 * MIB, `${length} bytes are written`);
 });

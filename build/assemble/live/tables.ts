@@ -1,6 +1,5 @@
 /** Parts of file systems that are read although they hold only zeros: they must be written to a used disk. */
 
-import { fatLayout } from '../disk/fat.ts';
 import { BLOCK_SIZE, geometryOf, groupLayout } from '../ext4/geometry.ts';
 import type { DiskImage } from '../segments.ts';
 import type { Stretch } from './image-map.ts';
@@ -28,12 +27,8 @@ export function ext4Tables({ size, segments }: DiskImage): Stretch[] {
   return joined;
 }
 
-/** Of a FAT: reserved sectors, both tables and the root folder. */
-export function fatTables({ segments }: Pick<DiskImage, 'segments'>): Stretch {
-  const [first] = segments;
-  if (first?.offset !== 0 || !(first.source instanceof Uint8Array))
-    throw new Error('a FAT has no boot sector');
-  const volume = Buffer.from(first.source.buffer, first.source.byteOffset, first.length);
-  const { root, data, cluster } = fatLayout(volume);
-  return { from: 0, to: root === 0 ? data + cluster : data };
+/** Of a FAT: its tables, and all its folders and files, which lie behind them without a gap. */
+export function fatInUse({ segments }: DiskImage): Stretch {
+  const { offset = 0, length = 0 } = segments.at(-1) ?? {};
+  return { from: 0, to: offset + length };
 }

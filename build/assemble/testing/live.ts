@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { planOf } from '../../rootfs/testing/archive.ts';
 import { diskIdentifiers } from '../disk/identifiers.ts';
 import type { AssembleOptions } from '../options.ts';
+import { imageOf, wholeImage } from '../segments.ts';
 import type { Tree } from '../tree/node.ts';
 import { EPOCH, file, folder, symlink } from './images.ts';
 
@@ -44,13 +45,14 @@ const BOOT: Readonly<Record<string, Buffer>> = {
 export function liveOptions(workFolder: string, target: 'usb' | 'iso'): AssembleOptions {
   const plan = planOf('http://mirror.example/debian', {}, { targets: [target] });
   const efi = Object.values(plan.base.secureBoot).filter((name) => name.startsWith('/'));
-  const read = (name: string) => {
+  const content = (name: string) => {
     const bytes = BOOT[name] ?? (efi.includes(name) ? chance(name, 100_000) : undefined);
-    return bytes === undefined ? Promise.reject(new Error(`no ${name}`)) : Promise.resolve(bytes);
+    if (bytes === undefined) throw new Error(`no ${name}`);
+    return imageOf(bytes);
   };
   return {
     plan,
-    root: { tree: TREE, packages: [], read },
+    root: { tree: TREE, packages: [], file: content, read: (name) => wholeImage(content(name)) },
     ids: diskIdentifiers('a system'),
     epoch: EPOCH,
     workFolder,

@@ -5,22 +5,23 @@ import { SEED_LABEL } from '../../../firstboot/seed.ts';
 import type { files } from '../../host.ts';
 import { biosBoot } from '../disk/bios-boot.ts';
 import { bootChain, makeEsp } from '../disk/esp.ts';
-import { makeFat } from '../disk/fat.ts';
 import { type DiskIdentifiers, diskIdentifiers } from '../disk/identifiers.ts';
 import { PARTITION_TYPES } from '../disk/partitions.ts';
+import { buildFat } from '../fat/build.ts';
 import type { Stretch } from '../live/image-map.ts';
 import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
-import { fatTables } from '../live/tables.ts';
+import { fatInUse } from '../live/tables.ts';
 import type { AssembleOptions } from '../options.ts';
-import { type DiskImage, inOrder, shift } from '../segments.ts';
+import { type DiskImage, imageOf, inOrder, shift } from '../segments.ts';
 
 const MIB = 1024 * 1024;
 const SECTOR = 512;
 /** The smallest FAT32 with clusters of 4096 bytes; kernel and initramfs take a third of it. */
 const ESP_SIZE = 264 * MIB;
-const ESP_CLUSTER = 8;
+const ESP_CLUSTER = 4096;
 /** Seeds are small, but old systems do not recognize a smaller FAT16. */
 const SEED_SIZE = 64 * MIB;
+const SEED_CLUSTER = 2048;
 /** With its end at whole ones, partitions stay where they are from build to build. Zeros are not written. */
 const LIVE_STEP = 1024 * MIB;
 
@@ -31,40 +32,37 @@ export interface Stick {
 }
 
 /** The two volumes of a stick that are made file by file. */
-interface StickVolumes {
-  readonly esp: DiskImage;
-  readonly seed: DiskImage;
-}
-
-export async function stickVolumes(options: AssembleOptions): Promise<StickVolumes> {
-  const { epoch, plan, workFolder, signal } = options;
+async function stickVolumes(options: AssembleOptions) {
+  const { epoch, plan } = options;
   const ids = stickIdentifiers(options.ids);
   const contents = [
     // GRUB's root is this partition, however it was started.
-    ...(await bootChain(options, `configfile ($root)/${GRUB_MENU}\n`)),
+    ...bootChain(options, `configfile ($root)/${GRUB_MENU}\n`),
     ...(await mediumFiles(options, `PARTUUID=${ids.root}`)),
   ];
-  const common = { epoch, workFolder, signal };
-  const esp = await makeEsp(contents, {
-    ...common,
-    size: ESP_SIZE,
-    cluster: ESP_CLUSTER,
-    volume: ids.espVolume,
-  });
-  const seed = await makeFat(
-    sampleFiles(plan.name).map(({ path, text }) => ({ path, bytes: Buffer.from(text) })),
-    { ...common, size: SEED_SIZE, label: SEED_LABEL, kind: 16, volume: seedVolume(ids) },
+  const esp = makeEsp(contents, { size: ESP_SIZE, cluster: ESP_CLUSTER, volume: ids.espVolume, epoch });
+  const seed = buildFat(
+    sampleFiles(plan.name).map(({ path, text }) => ({ path, content: imageOf(Buffer.from(text)) })),
+    {
+      size: SEED_SIZE,
+      sector: SECTOR,
+      cluster: SEED_CLUSTER,
+      label: SEED_LABEL,
+      volume: seedVolume(ids),
+      epoch,
+    },
   );
   return { esp, seed };
 }
 
 /** @param squashfs open while the result is used */
 export async function stickImage(
-  { root, ids: installed }: AssembleOptions,
-  { esp, seed }: StickVolumes,
+  options: AssembleOptions,
   squashfs: { readonly handle: files.FileHandle; readonly size: number },
 ): Promise<Stick> {
-  const ids = stickIdentifiers(installed);
+  const { root } = options;
+  const ids = stickIdentifiers(options.ids);
+  const { esp, seed } = await stickVolumes(options);
   const layout = stickLayout(ids, squashfs.size);
   const [biosPart, espPart, seedPart, livePart] = layout.partitions;
   const table = makeTable({ size: layout.size, sector: SECTOR, uuid: ids.disk }, layout.partitions);
@@ -81,7 +79,7 @@ export async function stickImage(
     { offset: livePart.offset, length: squashfs.size, source: { handle: squashfs.handle, position: 0 } },
     { offset: table.backup.offset, length: table.backup.bytes.length, source: table.backup.bytes },
   ]);
-  return { image, zeros: [tablesAt(esp, espPart.offset), tablesAt(seed, seedPart.offset)] };
+  return { image, zeros: [inUseAt(esp, espPart.offset), inUseAt(seed, seedPart.offset)] };
 }
 
 /** The second partition is where GRUB for BIOS looks: see build/rootfs/hooks/customize. */
@@ -114,8 +112,8 @@ function seedVolume(ids: DiskIdentifiers): string {
   return ids.disk.slice(0, 8);
 }
 
-function tablesAt(volume: DiskImage, offset: number): Stretch {
-  const { from, to } = fatTables(volume);
+function inUseAt(volume: DiskImage, offset: number): Stretch {
+  const { from, to } = fatInUse(volume);
   return { from: from + offset, to: to + offset };
 }
 
