@@ -49,7 +49,8 @@ export function needsLeaf(extents: readonly Extent[]): boolean {
  */
 export function encodeInode(seed: number, number: number, content: InodeContent): Buffer {
   const { node, size, extents } = content;
-  const inode = Buffer.alloc(INODE_SIZE);
+  // From Node's pool: memory of its own for each inode costs more than its content.
+  const inode = Buffer.allocUnsafe(INODE_SIZE).fill(0);
   const blocks = extents.reduce((sum, extent) => sum + extent.length, content.leaf === undefined ? 0 : 1);
   inode.writeUInt16LE(TYPE_BITS[node.kind] | node.mode, 0x00);
   inode.writeUInt16LE(node.uid & 0xffff, 0x02);

@@ -16,6 +16,8 @@ const WINDOW = 512 * 1024;
 const HEADERS = ['x', 'L', 'K'];
 /** Far above what names and attributes take: a longer one is damage, and not worth its memory. */
 const LONGEST_HEADER = 1024 * 1024;
+/** One for nearly all nodes: the collector walks the tree again and again. */
+const NO_ATTRIBUTES: TreeNode['xattrs'] = new Map();
 const KINDS: Readonly<Record<string, NodeKind>> = {
   '0': 'file',
   '\0': 'file',
@@ -96,7 +98,7 @@ function toNode(
     uid: number('uid', 108, 8),
     gid: number('gid', 116, 8),
     mtime: Math.floor(number('mtime', 136, 12)),
-    xattrs,
+    xattrs: xattrs.size === 0 ? NO_ATTRIBUTES : xattrs,
     size: kind === 'file' ? header.size : 0,
     ...(kind === 'file' && header.size > 0 ? { source } : {}),
     ...(kind === 'symlink' ? { target: header.link } : {}),
@@ -157,13 +159,17 @@ function octal(block: Buffer, offset: number, length: number): number {
     for (let at = offset + 1; at < offset + length; at++) value = value * 256 + (block[at] ?? 0);
     return value;
   }
-  const digits = text(block, offset, length).trim();
-  if (!/^[0-7]*$/.test(digits)) throw new Error(`tar: "${digits}" is not an octal number`);
-  return Number.parseInt(digits || '0', 8);
+  let [value, at] = [0, offset];
+  const end = offset + length;
+  while (at < end && block[at] === 0x20) at++;
+  for (; at < end && ((block[at] ?? 0) & 0xf8) === 0x30; at++) value = value * 8 + ((block[at] ?? 0) & 7);
+  while (at < end && block[at] === 0x20) at++;
+  if (at === end || block[at] === 0) return value;
+  throw new Error(`tar: "${text(block, offset, length).trim()}" is not an octal number`);
 }
 
 function text(block: Buffer, offset: number, length: number): string {
-  return decode(stripNul(block.subarray(offset, offset + length)));
+  return block[offset] === 0 ? '' : decode(stripNul(block.subarray(offset, offset + length)));
 }
 
 /** Replacing a name that is not UTF-8 would create a file that no program finds. */
