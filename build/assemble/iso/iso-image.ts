@@ -14,7 +14,8 @@ import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
 import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
 import type { AssembleOptions } from '../options.ts';
-import { type DiskImage, imageOf, wholeImage } from '../segments.ts';
+import { type DiskImage, eachPiece, imageOf } from '../segments.ts';
+import { writeAt } from '../write-at.ts';
 
 const MIB = 1024 * 1024;
 
@@ -84,7 +85,10 @@ interface Placed {
 async function place(tree: string, name: string, content: DiskImage): Promise<Placed> {
   const source = path.join(tree, name.replaceAll('/', '_'));
   await files.makeFolder(tree);
-  await files.writeScratch(source, [await wholeImage(content)]);
+  await files.withNewFile(source, 'w', async (out) => {
+    await out.truncate(content.size);
+    await eachPiece(content, async ({ offset, bytes }) => void (await writeAt(out, bytes, offset)));
+  });
   return { path: name, source };
 }
 
