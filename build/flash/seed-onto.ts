@@ -53,7 +53,11 @@ export async function putSeed(
     .sort();
 }
 
-/** Before anything is written: the image has a place for a seed. @throws OperatorError `flash.seed` */
+/**
+ * Before anything is written: the image has a place for a seed, and mtools is here to fill it.
+ *
+ * @throws OperatorError `flash.seed`, `program.missing`
+ */
 export async function assertTakesSeed(image: string): Promise<void> {
   const reader = readerOf(image);
   try {
@@ -61,6 +65,7 @@ export async function assertTakesSeed(image: string): Promise<void> {
   } finally {
     await reader.close();
   }
+  await run(['mcopy', '--version']);
 }
 
 async function seedPartition(

@@ -132,11 +132,13 @@ describe('SLURM on unconfigured machines', () => {
         const accepted: Accepted[] = [];
         const add = async (prefix: string, ...options: string[]) =>
           accepted.push(...(await submit(holder, { prefix, count: 1, seconds: 1, options })).accepted);
+        await add('before');
+        await allEnded();
         await signal('STOP');
-        await add('plain', `--nodelist=${slow.name}`);
+        await add('plain', `--nodelist=${slow.name}`, `--dependency=afterok:${accepted[0]?.job}`);
         await add('task', `--nodelist=${slow.name}`, '--array=3');
         await add('requeued', `--nodelist=${other.name}`, '--requeue');
-        await add('after', `--dependency=afterok:${accepted[0]?.job}`);
+        await add('after', `--dependency=afterok:${accepted[1]?.job}`);
         // slurmctld itself gives a launch up after 10 s.
         await clock.pause(6_000);
         await CRASH.strike(holder, nodes());

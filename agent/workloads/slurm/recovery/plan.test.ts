@@ -60,6 +60,11 @@ test('a job that went back to the queue just before the crash stays in it', () =
   assert.deepEqual(planRepair(queue, [], log, seen, TAKEN).ended, []);
 });
 
+test('a job that was lost with its node is not submitted again', () => {
+  const log = endedIn(line(7, 'NODE_FAIL', '2026-12-18T14:58:00'));
+  assert.deepEqual(planRepair([], [scriptOf('7')], log, NOBODY, TAKEN).lost, []);
+});
+
 test('a job whose end only a node has seen does not run again, nor is it submitted again', () => {
   const seen = { running: new Set<string>(), ended: new Set(['8', '10', '99']) };
   const { ended, lost } = planRepair(

@@ -60,8 +60,8 @@ interface Repair {
 export interface LostScript extends Script {
   /** Tasks of an array that need not run again. */
   readonly endedTasks: ReadonlySet<number>;
-  /** Of an array whose other tasks are still in the queue. */
-  readonly onlyTask?: number | undefined;
+  /** SLURM had launched it, or this one task of it: it waits for nothing any more. */
+  readonly launched?: { readonly task: number | undefined };
 }
 
 /** The saved state is at most this old when it is copied, and copying takes a moment; see state_save.c of SLURM. */
@@ -82,11 +82,12 @@ export function planRepair(
   onNodes: OnNodes,
   takenAt: number,
 ): Repair {
-  const log = logged.filter(isFinal);
+  // `NODE_FAIL` is the end of a job that the queue has no more.
+  const log = logged.filter(({ state }) => state !== 'PENDING');
   const known = new Set(queue.flatMap(({ name, array }) => [name, array]));
   const gone = new Set(log.filter(({ task }) => task === undefined).map(({ job }) => job));
   const isRecent = ({ endedAt }: Ended) => endedAt >= takenAt - STATE_AGE_S;
-  const news = log.filter(isRecent);
+  const news = log.filter((it) => isFinal(it) && isRecent(it));
   const arrays = new Set(queue.map(({ array }) => array));
   // A node has seen the end of a job that was requeued just now, too. An older line says nothing of this run.
   const told = new Set(logged.filter((it) => isFinal(it) || isRecent(it)).map(({ job }) => job));

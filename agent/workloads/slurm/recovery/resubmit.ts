@@ -9,6 +9,7 @@ import { tasksLeft } from './tasks.ts';
 const WITH_UMASK = 'umask "$1"; shift; exec "$@"';
 const FILE_BYTES = 16 * 1024 * 1024;
 const COMMENT = '--comment=';
+const WAITS = /^--(?:hold$|dependency=)/;
 /** Ends the comment of a job that was submitted again. */
 const WAS = /(?:^|; )was job (\d+)$/;
 
@@ -45,7 +46,7 @@ async function readSubmission(folder: string, numbers: ReadonlyMap<string, strin
 
 /** @returns what to record; undefined when nothing of it is left to run */
 export async function submitAgain(
-  { job, folder, endedTasks, onlyTask }: LostScript,
+  { job, folder, endedTasks, launched }: LostScript,
   numbers: ReadonlyMap<string, string>,
   config: string,
   signal: AbortSignal,
@@ -60,10 +61,12 @@ export async function submitAgain(
     const reason = 'a heterogeneous job, of which only the first part was saved: submit it again';
     return { was: job, at, user: said.user, name: said.name, reason };
   }
-  const tasks = said.array === undefined ? undefined : tasksLeft(`${onlyTask ?? said.array}`, endedTasks);
+  const tasks =
+    said.array === undefined ? undefined : tasksLeft(`${launched?.task ?? said.array}`, endedTasks);
   // All of it had run when the controller was lost.
   if (said.array !== undefined && tasks === undefined) return undefined;
-  const options = [...said.options, ...(tasks === undefined ? [] : [`--array=${tasks}`])];
+  const kept = said.options.filter((option) => launched === undefined || !WAITS.test(option));
+  const options = [...kept, ...(tasks === undefined ? [] : [`--array=${tasks}`])];
   const { args, user, name, umask } = said;
   const variables = path.join(folder, 'variables');
   await files.writeVolatile(variables, said.environment.map((line) => `${line}\0`).join(''), 0o600);

@@ -51,6 +51,7 @@ export function createStrays(): Strays {
     const over = [...left].filter(([job]) => !running.has(job) && ended.has(job));
     if (over.length === 0) return;
     await clock.pause(REPORT_MS, signal);
+    if (signal.aborted) return;
     const said = await saidBy('role-slurm-controller', 60);
     for (const [job, stray] of over) {
       await (endedBySlurm(job, said) ? stray.again() : stray.done());

@@ -62,12 +62,14 @@ async function submitOnce(
   signal: AbortSignal,
 ): Promise<void> {
   const [state, config] = [stateFolder(context), configFile(context.paths)];
+  // Then another look, or the next holder, does it.
+  if (signal.aborted || (await slurm(['scontrol', 'ping'], { config, signal })) === undefined) return;
   const reason = 'a node cancelled it for a launch that was interrupted; check whether it ran';
   // First, so that a crash in between lists the job, and does not submit it twice.
   await recordLost(state, { was, at: clock.wallClock().toISOString(), reason });
   const folder = (await scriptsIn(state)).find((script) => script.job === (task?.array ?? job))?.folder;
   if (hasBegun || folder === undefined) return;
-  const script = { job: was, folder, endedTasks: new Set<number>(), onlyTask: task?.index };
+  const script = { job: was, folder, endedTasks: new Set<number>(), launched: { task: task?.index } };
   const lost = await submitAgain(script, new Map(), config, signal);
   if (lost !== undefined) await recordLost(state, lost);
   if (lost?.now !== undefined) await handOver(was, lost.now, { config, signal });
@@ -76,10 +78,11 @@ async function submitOnce(
 /** Jobs that waited for the success of the one wait for the other. */
 async function handOver(was: string, now: string, how: Parameters<typeof slurm>[1]): Promise<void> {
   const shown = await slurm(['squeue', '--all', '--noheader', '--format=%i|%Q|%E'], how);
-  const failed = `afterok:${was}(failed)`;
-  for (const line of (shown ?? '').split('\n').filter((it) => it.includes(failed))) {
+  // `(failed)`, or `(unfulfilled)` while the cancelled one is completing.
+  const former = `afterok:${was}(`;
+  for (const line of (shown ?? '').split('\n').filter((it) => it.includes(former))) {
     const [name = '', priority, dependency = ''] = line.split('|');
-    const wanted = dependency.replace(failed, `afterok:${now}`).replaceAll(/\(\w+\)/g, '');
+    const wanted = dependency.replace(former, `afterok:${now}(`).replaceAll(/\(\w+\)/g, '');
     await slurm(['scontrol', 'update', `jobid=${name}`, `dependency=${wanted}`], how);
     // `DependencyNeverSatisfied` outlasts its dependency, and ends with a hold. Priority 0 is somebody else's hold.
     if (priority !== '0') for (const verb of ['hold', 'release']) await slurm(['scontrol', verb, name], how);
