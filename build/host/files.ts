@@ -215,11 +215,6 @@ const STORAGE_REASONS: Readonly<Record<string, { reason: string; fix?: string }>
   EXDEV: { reason: 'source and destination are on different file systems' },
 };
 
-/** Set access and modification time, seconds since 1970. */
-export async function setTime(file: string, seconds: number): Promise<void> {
-  await fs.utimes(file, seconds, seconds);
-}
-
 /** Remove a folder if nothing is in it; another process may be using it. */
 export async function removeIfEmpty(folder: string): Promise<void> {
   try {

@@ -84,7 +84,8 @@ async function handOver(was: string, now: string, how: Parameters<typeof slurm>[
     const [name = '', priority, dependency = ''] = line.split('|');
     const wanted = dependency.replace(former, `afterok:${now}(`).replaceAll(/\(\w+\)/g, '');
     await slurm(['scontrol', 'update', `jobid=${name}`, `dependency=${wanted}`], how);
-    // `DependencyNeverSatisfied` outlasts its dependency, and ends with a hold. Priority 0 is somebody else's hold.
+    // In a partition that is down `DependencyNeverSatisfied` outlasts its dependency, until a hold; see
+    // findings/slurm-new-dependency-ignored.sh. Priority 0 is somebody else's hold.
     if (priority !== '0') for (const verb of ['hold', 'release']) await slurm(['scontrol', verb, name], how);
   }
 }
