@@ -1,4 +1,4 @@
-import type { files } from '../host.ts';
+import { files } from '../host.ts';
 
 /** Bytes read ahead at a time. */
 const WINDOW = 4 * 1024 * 1024;
@@ -69,7 +69,15 @@ export class WindowReader {
 
   /** @returns how many bytes came, at least one */
   async #readInto(into: Uint8Array, at: number, length: number, position: number): Promise<number> {
-    const { bytesRead } = await this.#handle.read(into, at, length, position);
+    const { bytesRead } = await this.#handle.read(into, at, length, position).catch((cause) => {
+      // Whoever writes the image would take it for an error of their own file.
+      if ((cause as NodeJS.ErrnoException).errno === undefined) throw cause;
+      throw files.storageError(
+        'file.unreadable',
+        'cannot read a part of the image from the cache or the work folder',
+        cause,
+      );
+    });
     if (bytesRead === 0) throw new Error(`a file ends early, at byte ${position}`);
     return bytesRead;
   }

@@ -30,3 +30,15 @@ test('a truncated source is reported and leaves no squashfs', async (t) => {
     [],
   );
 });
+
+test('a source that cannot be read is not reported as a disk that cannot be written', async (t) => {
+  const folder = freshFolder(t);
+  const options = liveOptions(folder, 'usb');
+  const handle = await fs.open(path.join(folder, 'source'), 'w');
+  t.after(() => handle.close());
+  const lost = node('file', { size: 1_000, source: { handle, position: 0 } });
+  const tree = new Map([...options.root.tree, ['usr/lost', lost] as const]);
+  await assert.rejects(liveSquashfs({ ...options, root: { ...options.root, tree } }), {
+    code: 'file.unreadable',
+  });
+});
