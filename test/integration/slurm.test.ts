@@ -150,6 +150,28 @@ describe('SLURM on unconfigured machines', () => {
   );
 
   test(
+    'a long job that began just before a crash runs to its end once',
+    { skip: depth('a crash after a launch', 2) },
+    (t) =>
+      told(t, cluster, async () => {
+        const holder = await holderOf(nodes(), ROLE);
+        const options = [`--exclude=${holder.name}`];
+        await clock.pause(SAVED_MS);
+        // SLURM saves the first at once, and then nothing for five seconds.
+        await submit(holder, { prefix: 'young', count: 3, seconds: 30, pauseSeconds: 0.7, options });
+        await CRASH.strike(holder, nodes());
+        await eventually('the queue answers', () => queueOn(holder), SOON);
+        await allEnded();
+        const seen = [...(await readLedger(nodes()))].filter(([tag]) => tag.startsWith('young'));
+        t.diagnostic(JSON.stringify(seen));
+        assert.deepEqual(
+          seen.map(([, { ends }]) => ends.length),
+          [1, 1, 1],
+        );
+      }),
+  );
+
+  test(
     'jobs continue while SLURM is upgraded within its series on all machines',
     {
       skip: depth('an upgrade of SLURM under load', 4),
