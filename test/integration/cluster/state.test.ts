@@ -77,7 +77,8 @@ test('a role with state leaves a node whose disk is full', async (t) => {
     await second.until('its units start on the restored state', hasBegun, 30_000);
     assert.equal(await second.readText(file(second)), 'one job');
     const { conditions } = await first.agentStatus();
-    assert.match(JSON.stringify(conditions), /the disk with \S+ is full: 0 MiB are left/);
+    // Not always none: an etcd that restarts for slower timers gives back some of its log.
+    assert.match(JSON.stringify(conditions), /the disk with \S+ is full: \d+ MiB are left/);
   });
 });
 
