@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# SLURM 24.11.5 (Debian 13): a job whose dependency has failed stays pending for good, if it gets a new one while its
+# SLURM 24.11.5 (Debian 13): a job whose dependency has failed never starts, if it gets a new one while its
 # partition is down.
 #
 # Guess:  after `scontrol update dependency=afterok:NEW` the job starts when NEW has succeeded.

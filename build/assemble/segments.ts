@@ -120,10 +120,8 @@ export async function eachPiece(image: DiskImage, take: (piece: Piece) => Promis
 /** All bytes of a small image. */
 export async function wholeImage({ size, segments }: DiskImage): Promise<Buffer> {
   const bytes = Buffer.alloc(size);
-  for (const { offset, length, source } of segments) {
-    if (source instanceof Uint8Array) bytes.set(source.subarray(0, length), offset);
-    else await new WindowReader(source.handle, 0).copy(source.position, length, bytes, offset);
-  }
+  const readers: Readers = new Map();
+  for (const segment of segments) await copyInto(bytes, 0, size, segment, readers);
   return bytes;
 }
 

@@ -27,7 +27,7 @@ export class WindowReader {
     for (let done = 0; done < length; ) {
       const from = position + done;
       const isOutside = from < this.#start || from >= this.#start + this.#length;
-      if (isOutside && length - done >= Math.min(LARGE, this.#window.length)) {
+      if (isOutside && length - done >= LARGE) {
         done += await this.#readInto(into, at + done, length - done, from);
         continue;
       }

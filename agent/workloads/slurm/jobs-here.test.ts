@@ -59,12 +59,13 @@ test('a short job right after a restart of slurmd is reported as ended', async (
   }
 });
 
-test('a job whose script has replaced itself by a program is running until the program ends', async (t) => {
+/** What a node answers a minute after it first saw a job. @param names of the files in the job's folder */
+async function oldJob(t: TestContext, name: string, names: readonly string[] = []) {
   const folder = makeSandbox(t).paths.run;
-  mkdirSync(path.join(folder, 'job00019'), { recursive: true });
+  mkdirSync(path.join(folder, name), { recursive: true });
+  for (const file of names) writeFileSync(path.join(folder, name, file), '');
   let nowMs = 0;
-  const step = { line: 'slurmstepd: [19.batch]', parent: '/sbin/init' };
-  let alive = [step, { line: 'sleep 100', parent: step.line }];
+  let alive: readonly { line: string; parent: string }[] = [];
   const jobs = createJobsHere(
     folder,
     () => nowMs,
@@ -72,25 +73,23 @@ test('a job whose script has replaced itself by a program is running until the p
   );
   await jobs.watch();
   nowMs = 60_000;
-  assert.deepEqual(await jobs.answer(), { running: ['19'], ended: [] });
-  alive = [step];
-  assert.deepEqual(await jobs.answer(), { running: [], ended: [['19', 0]] });
+  return (processes: typeof alive) => {
+    alive = processes;
+    return jobs.answer();
+  };
+}
+
+test('a job whose script has replaced itself by a program is running until the program ends', async (t) => {
+  const answerWith = await oldJob(t, 'job00019');
+  const step = { line: 'slurmstepd: [19.batch]', parent: '/sbin/init' };
+  const program = { line: 'sleep 100', parent: step.line };
+  assert.deepEqual(await answerWith([step, program]), { running: ['19'], ended: [] });
+  assert.deepEqual(await answerWith([step]), { running: [], ended: [['19', 0]] });
 });
 
 test('a job that is slow to begin is running, unless its slurmstepd is gone', async (t) => {
-  const folder = makeSandbox(t).paths.run;
-  mkdirSync(path.join(folder, 'job00020'), { recursive: true });
-  writeFileSync(path.join(folder, 'job00020', 'slurm_script'), '');
-  let nowMs = 0;
-  let alive = [{ line: 'slurmstepd: [20.batch]', parent: '/sbin/init' }];
-  const jobs = createJobsHere(
-    folder,
-    () => nowMs,
-    async () => alive,
-  );
-  await jobs.watch();
-  nowMs = 60_000;
-  assert.deepEqual(await jobs.answer(), { running: ['20'], ended: [] });
-  alive = [];
-  assert.deepEqual(await jobs.answer(), { running: [], ended: [['20', 0]] });
+  const answerWith = await oldJob(t, 'job00020', ['slurm_script']);
+  const step = { line: 'slurmstepd: [20.batch]', parent: '/sbin/init' };
+  assert.deepEqual(await answerWith([step]), { running: ['20'], ended: [] });
+  assert.deepEqual(await answerWith([]), { running: [], ended: [['20', 0]] });
 });

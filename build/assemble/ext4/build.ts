@@ -5,8 +5,10 @@
  *
  * The result mounts, grows online (meta_bg, Linux 3.7) and passes `e2fsck -f` without a remark.
  */
+
 import { type DiskImage, inOrder, type Segment } from '../segments.ts';
 import type { Tree, TreeNode } from '../tree/node.ts';
+import { parentOf } from '../tree/parents.ts';
 import { BlockAllocator, type Extent, FileSystemFull } from './allocate.ts';
 import { type DirectoryEntry, encodeDirectory, packDirectory } from './directory.ts';
 import {
@@ -253,9 +255,4 @@ function countFolders(geometry: Geometry, items: readonly Item[]): number[] {
 
 function inBlock(block: number, source: Uint8Array): Segment {
   return { offset: block * BLOCK_SIZE, length: source.length, source };
-}
-
-function parentOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  return slash < 0 ? '' : path.slice(0, slash);
 }

@@ -7,7 +7,7 @@
 import { humanSize } from '../../definition/size.ts';
 import { OperatorError } from '../../errors.ts';
 import { type DiskImage, imageOf, inOrder, shift } from '../segments.ts';
-import { parentsOf } from '../tree/parents.ts';
+import { parentOf, parentsOf } from '../tree/parents.ts';
 import { encodeReserved, type Identity, MEDIA } from './boot-sector.ts';
 import { type DirectoryEntry, encodeDirectory } from './directory.ts';
 import { type FatShape, FIRST_CLUSTER, type Geometry, geometryOf } from './geometry.ts';
@@ -81,7 +81,6 @@ interface Volume {
 }
 
 function entriesOf(folder: string, { label, folders, files, runs }: Volume): DirectoryEntry[] {
-  const parentOf = (path: string) => parentsOf(path).at(-1) ?? '';
   const clusterOf = (path: string) => (path === '' ? 0 : (runs.get(path)?.first ?? 0));
   const named = (path: string) => ({ name: path.slice(path.lastIndexOf('/') + 1), cluster: clusterOf(path) });
   const own: DirectoryEntry[] =

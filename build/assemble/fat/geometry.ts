@@ -1,4 +1,5 @@
 /** Where the parts of a FAT are. Source: Microsoft, FAT32 File System Specification 1.03, "FAT Type Determination". */
+import { upTo } from '../up-to.ts';
 
 export interface FatShape {
   /** Bytes of the volume, whole MiB. */
@@ -41,8 +42,4 @@ export function geometryOf(shape: FatShape): Geometry {
     return { ...shape, bits, reserved: data - root - 2 * table, table, root, data, clusters };
   }
   throw new Error(`no FAT has ${size} bytes in clusters of ${cluster}`);
-}
-
-function upTo(value: number, multiple: number): number {
-  return Math.ceil(value / multiple) * multiple;
 }

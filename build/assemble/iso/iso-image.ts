@@ -4,6 +4,7 @@
  *
  * Source: xorriso's manual (xorrisofs(1)), and what grub-mkrescue(1) does with it.
  */
+
 import * as path from 'node:path';
 import { bothOrNeither } from '../../both-or-neither.ts';
 import { files, run } from '../../host.ts';
@@ -15,6 +16,7 @@ import { share } from '../live/share.ts';
 import { liveSquashfs } from '../live/squashfs.ts';
 import type { AssembleOptions } from '../options.ts';
 import { type DiskImage, eachPiece, imageOf } from '../segments.ts';
+import { upTo } from '../up-to.ts';
 import { writeAt } from '../write-at.ts';
 
 const MIB = 1024 * 1024;
@@ -70,7 +72,8 @@ async function placeFiles(tree: string, options: AssembleOptions) {
   const contents = bootChain(options, stub);
   // GRUB takes the disc itself for the place that it was started from, where El Torito's image was.
   placed.push(await place(tree, `${plan.base.secureBoot.grubFolder}/grub.cfg`, imageOf(Buffer.from(stub))));
-  const size = 34 * MIB + Math.ceil(contents.reduce((sum, { content }) => sum + content.size, 0) / MIB) * MIB;
+  const bytes = contents.reduce((sum, { content }) => sum + content.size, 0);
+  const size = 34 * MIB + upTo(bytes, MIB);
   const volume = makeEsp(contents, { size, volume: ids.espVolume, epoch });
   return { placed, hybrid, esp: await place(tree, 'esp.img', volume) };
 }

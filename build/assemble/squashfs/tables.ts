@@ -4,7 +4,7 @@
  *
  * Source: Linux, Documentation/filesystems/squashfs.rst and fs/squashfs/squashfs_fs.h (version 4.0).
  */
-import { parentsOf } from '../tree/parents.ts';
+import { parentOf, parentsOf } from '../tree/parents.ts';
 
 export const BLOCK_SIZE = 256 * 1024;
 export const SUPERBLOCK_SIZE = 96;
@@ -125,10 +125,6 @@ function offsetOf(at: number): Buffer {
 
 function reference({ at }: Inode): Buffer {
   return Buffer.concat([offsetOf(at), u32(blockOf(at)), u16(0)]);
-}
-
-function parentOf(path: string): string {
-  return parentsOf(path).at(-1) ?? '';
 }
 
 class Table {

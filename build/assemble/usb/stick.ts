@@ -1,4 +1,5 @@
 /** A stick as segments: partition table, both boot chains, the seed's partition, the squashfs. */
+
 import { makeTable, type Partition } from '../../../agent/media/gpt.ts';
 import { sampleFiles } from '../../../firstboot/sample.ts';
 import { SEED_LABEL } from '../../../firstboot/seed.ts';
@@ -13,6 +14,7 @@ import { GRUB_MENU, mediumFiles } from '../live/medium.ts';
 import { fatInUse } from '../live/tables.ts';
 import type { AssembleOptions } from '../options.ts';
 import { type DiskImage, imageOf, inOrder, shift } from '../segments.ts';
+import { upTo } from '../up-to.ts';
 
 const MIB = 1024 * 1024;
 const SECTOR = 512;
@@ -115,8 +117,4 @@ function seedVolume(ids: DiskIdentifiers): string {
 function inUseAt(volume: DiskImage, offset: number): Stretch {
   const { from, to } = fatInUse(volume);
   return { from: from + offset, to: to + offset };
-}
-
-function upTo(value: number, multiple: number): number {
-  return Math.ceil(value / multiple) * multiple;
 }
