@@ -7,6 +7,8 @@ import { type Times, timesOf } from './times.ts';
 
 /** Files under this many seconds are shown as a sum. */
 const SHORT_SECONDS = 10;
+/** The first two sections of a cluster's transcript, see `test/cluster/transcript.ts`. */
+const CLUSTER_STATE = /^── what the agents said\n.*?(?=^── what runs$)/ms;
 
 export function startLine({ name }: { readonly name: string }): string {
   return `  ...           ${name}\n`;
@@ -73,6 +75,8 @@ export function failureLines(outcomes: readonly Outcome[], logs: string): string
   if (failed.length === 0) return '';
   const pieces = failed.flatMap((outcome) => [
     ...outcome.failures.map(({ name, where, said }) => `✖ ${name} (${where})\n${said}`),
+    // Often only the end of a run in CI is kept, and none of its files.
+    CLUSTER_STATE.exec(outcome.text)?.[0].replace(/^(?=.)/gm, '    ') ?? '',
     ...[...new Set(outcome.failures.flatMap(({ transcripts }) => transcripts))].map(
       (file) => `    transcript: ${file}\n`,
     ),

@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import type { Job } from './schedule.ts';
 
-/** Lines of a failure that are repeated at the end. */
-const FAILURE_LINES = 30;
+/** So many of the first lines of a failure, and of its last, are repeated at the end. */
+const FAILURE_LINES = 15;
 const TRANSCRIPT = /more: (\/tmp\/clusteros-transcripts\/\S+)/g;
 const GROUP = path.join(import.meta.dirname, 'group.ts');
 const PRELOAD = pathToFileURL(path.join(import.meta.dirname, 'preload.ts'));
@@ -93,7 +93,7 @@ export async function runJob(job: Job, options: RunOptions): Promise<Outcome> {
     if ((error as { failureType?: string }).failureType === 'subtestsFailed') return;
     const where = file === undefined ? job.name : `${path.relative(root, file)}:${line}`;
     const lines = inspect(error.cause ?? error).split('\n');
-    const said = lines.filter((text) => !/^\s+at .*node:internal/.test(text)).slice(0, FAILURE_LINES);
+    const said = endsOf(lines.filter((text) => !/^\s+at .*node:internal/.test(text)));
     failures.push({ name, where, said: said.map((text) => `    ${text}\n`).join('') });
   });
   let text = '';
@@ -109,6 +109,12 @@ export async function runJob(job: Job, options: RunOptions): Promise<Outcome> {
     failures: failures.map((failure) => ({ ...failure, transcripts })),
     seconds: (performance.now() - started) / 1000,
   };
+}
+
+/** A failure often quotes a log, whose end says most. */
+function endsOf(lines: readonly string[]): readonly string[] {
+  const left = lines.length - 2 * FAILURE_LINES;
+  return left <= 1 ? lines : lines.toSpliced(FAILURE_LINES, left, `(${left} lines are left out)`);
 }
 
 function preload(limitMs: number, usage: string): string {

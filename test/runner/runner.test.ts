@@ -88,6 +88,20 @@ describe('a run', () => {
     assert.match(stdout, /all that it said: \S+sample\.test\.ts\.log/);
   });
 
+  test('that fails repeats both ends of a long message, and the state of the cluster', () => {
+    const page = '── what the agents said\nlast words\n── how they are\nnode1 waits\n── what runs\n1 init\n';
+    const message = Array.from({ length: 100 }, (_, at) => `line ${at}`).join('\n');
+    const { stdout } = ran(
+      `test('a thing', () => {
+        process.stderr.write(${JSON.stringify(page)});
+        throw new Error(${JSON.stringify(message)});
+      });`,
+    );
+    const [, end = ''] = stdout.split('once more, what failed:');
+    assert.match(end, /line 0\n.*lines are left out.*line 99\n.*last words\n.*node1 waits\n/s);
+    assert.doesNotMatch(end, /line 50|1 init/);
+  });
+
   test('that skips says how many and why', () => {
     const { stdout, status, last } = ran(
       "test('a thing', { skip: 'not root' }, () => {});\ntest('other', { skip: 'not root' }, () => {});\ntest('third', () => {});\n",
