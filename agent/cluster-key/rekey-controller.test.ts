@@ -4,6 +4,7 @@ import { type TestContext, test } from 'node:test';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import { cardOf, identityOf } from '../discovery/testing/peers.ts';
 import type { Resources } from '../engine/resources.ts';
+import type { Phase } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';
 import { createLog } from '../log.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
@@ -11,14 +12,14 @@ import { makeSandbox } from '../testing/sandbox.ts';
 import { createKeyHolder } from './held-keys.ts';
 import { answerRekey } from './rekey.ts';
 import { rekeyController } from './rekey-controller.ts';
-import { beginRotation, moveRotation, readRotation } from './rotation-records.ts';
+import { beginRotation, moveRotation, readRotation, takeSealed } from './rotation-records.ts';
 
 const OLD = Buffer.alloc(32, 1);
 const SLEEPER = identityOf(9);
 const VOTERS = [1, 2, 3].map((byte) => identityOf(byte));
 
 /** A node that slept through a change of the key, and voters of whom some answer. */
-async function woken(t: TestContext, answering: number) {
+async function woken(t: TestContext, answering: number, phase: Phase = 'done') {
   const { paths, put } = makeSandbox(t);
   put('state/cluster.key', `${OLD.toString('base64')}\n`);
   const keys = await createKeyHolder(paths.state, () => new Date());
@@ -31,15 +32,19 @@ async function woken(t: TestContext, answering: number) {
     randomBytes,
     new Date(0),
   );
-  await moveRotation(etcd, (await readRotation(etcd)) ?? assert.fail(), { phase: 'done' });
+  await moveRotation(etcd, (await readRotation(etcd)) ?? assert.fail(), { phase });
+  const key =
+    (await takeSealed(etcd, rotation, SLEEPER.id, wireguardKeys(SLEEPER.seed).privateKey)) ?? assert.fail();
   const channel: Pick<PeerChannel, 'call'> = {
-    call: async ({ address }) => {
+    call: async ({ address }, _kind, _body, options) => {
       const index = Number(address.split('.').at(-1)) - 1;
       const id = VOTERS[index]?.id;
       if (id === undefined || index >= answering) return { failed: 'connection refused' };
       const deps = { etcd, fingerprints: () => [rotation.newFingerprint] };
-      const answer = await answerRekey(deps, SLEEPER.id, fingerprint(OLD));
-      return { answer, peer: { id } as never };
+      return answerRekey(deps, SLEEPER.id, options?.replaced).then(
+        (answer) => ({ answer, peer: { id } as never }),
+        (error: Error) => ({ failed: error.message }),
+      );
     },
   };
   const noted: (readonly string[])[] = [];
@@ -71,7 +76,7 @@ async function woken(t: TestContext, answering: number) {
     return controller.reconcile(view, new AbortController().signal);
   };
   const taken = () => fingerprint(keys.now()?.current ?? OLD) === rotation.newFingerprint;
-  return { keys, look, taken, noted, resources };
+  return { keys, look, taken, noted, resources, next: { rotation: rotation.id, key } };
 }
 
 test('a returning node accepts the key from a majority of the last voters only', async (t) => {
@@ -83,6 +88,31 @@ test('a returning node accepts the key from a majority of the last voters only',
     for (let pass = 0; pass < 3; pass += 1) await look();
     assert.equal(taken(), expected, `${answering} of 3`);
   }
+});
+
+test('a node that was left behind in the middle of a change goes on from the phase of the others', async (t) => {
+  for (const [ours, theirs, expected] of [
+    ['distribute', 'done', 'done'],
+    ['use', 'certify', 'certify'],
+    ['trust', 'drop', 'done'],
+    // It only lacks a quorum, and waits for its turn.
+    ['use', 'trust', 'use'],
+    ['certify', 'drop', 'certify'],
+  ] as const) {
+    const { keys, look, taken, resources, next } = await woken(t, 3, theirs);
+    await keys.holdNext({ ...next, phase: ours });
+    resources.gossip = { members: VOTERS.map(({ id }) => ({ id, status: 'alive' })) } as never;
+    for (let pass = 0; pass < 3; pass += 1) assert.deepEqual((await look()).conditions ?? [], []);
+    assert.equal(taken() ? 'done' : keys.now()?.next?.phase, expected, `${ours}, the others ${theirs}`);
+  }
+});
+
+test('a node that missed the start of a change waits for its end, and says so', async (t) => {
+  const { keys, look } = await woken(t, 3, 'certify');
+  await look();
+  const [condition] = (await look()).conditions ?? [];
+  assert.match(condition?.evidence ?? '', /in phase certify/);
+  assert.deepEqual(keys.now(), { current: OLD });
 });
 
 test('a key of an older rotation is always refused', async (t) => {

@@ -17,12 +17,12 @@ import { AgentError } from '../errors.ts';
 import type { Events } from '../events/recorder.ts';
 import { isPresent } from '../genesis/observation.ts';
 import type { Identity } from '../identity/identity.ts';
-import { PHASES } from '../identity/key-uses.ts';
+import { type ClusterKey, PHASES } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';
 import type { Log } from '../log.ts';
 import type { KeyHolder } from './held-keys.ts';
 import { type LastVoters, majorityOf } from './last-voters.ts';
-import { believed, type Given, readGiven } from './rekey.ts';
+import { believed, type Given, isNews, keyToAskWith, readGiven } from './rekey.ts';
 import { isPast } from './rotation.ts';
 
 interface RekeyDeps {
@@ -45,8 +45,8 @@ const SHUT_MS = 8_000;
 const NOTE_MS = 30_000;
 
 /**
- * Gets the new key for a former member that no majority answers, and that hears no node, or only nodes with another
- * key.
+ * Gets the new key for a former member that no majority answers, and that hears no node, hears nodes with another
+ * key, or was left behind in the middle of a change.
  */
 export function rekeyController(deps: RekeyDeps): Controller {
   const { keys, now, random } = deps;
@@ -54,17 +54,17 @@ export function rekeyController(deps: RekeyDeps): Controller {
   let asked = new Map<string, Asked>();
   const given = new Map<string, Given>();
 
-  const ask = async (target: Target, identity: Identity): Promise<void> => {
-    const called = await deps.channel.call(target, REKEY, {}, { replaced: true });
+  const ask = async (target: Target, identity: Identity, held: ClusterKey): Promise<void> => {
+    const called = await deps.channel.call(target, REKEY, {}, { replaced: fingerprint(keyToAskWith(held)) });
     const got = readGiven(called.answer, wireguardKeys(identity.seed).privateKey);
     const id = called.peer?.id;
     // A cluster that was begun again from older data still has its old rotation.
-    const past = got !== undefined && isPast({ id: got.rotation, number: got.number }, keys.now()?.reached);
+    const past = got !== undefined && isPast({ id: got.rotation, number: got.number }, held.reached);
     if (got !== undefined && id !== undefined && !past) given.set(id, got);
     const reason =
       got === undefined
         ? (called.refused?.reason ?? called.failed ?? 'its answer holds no key for this node')
-        : `it gave the key ${fingerprint(got.key)}`;
+        : `it gave the key ${fingerprint(got.key)}, in phase ${got.phase}`;
     asked.set(targetKey(target), afterAsking(asked.get(targetKey(target)), reason, now(), random()));
   };
 
@@ -101,7 +101,8 @@ export function rekeyController(deps: RekeyDeps): Controller {
       if (quorum) await deps.voters.note(seen, presentIn(view, now()));
       const ours = new Set([held.current, ...(held.next ? [held.next.key] : [])].map(fingerprint));
       const strange = deps.addressesHeard().filter((hint) => !ours.has(hint.fingerprint));
-      const isShut = isCutOff(view) && (strange.length > 0 || isAlone(view, identity.id));
+      const mayBeBehind = strange.length > 0 || held.next !== undefined || isAlone(view, identity.id);
+      const isShut = isCutOff(view) && mayBeBehind;
       if (cards.length === 0 || !isShut) {
         shutMs = undefined;
         asked.clear();
@@ -115,14 +116,14 @@ export function rekeyController(deps: RekeyDeps): Controller {
       const candidates = candidatesOf(strange, contactsOf(view), cards.flatMap(placesOf));
       asked = keepAsked(asked, candidates);
       const { targets, againMs } = planAsking(candidates, asked, now());
-      await Promise.all(targets.map((target) => ask(target, identity)));
+      await Promise.all(targets.map((target) => ask(target, identity, held)));
       const voters = await deps.voters.now();
       const good = believed(given, voters, view.get('consensus')?.follow);
-      if (good !== undefined && !good.key.equals(held.current) && !held.next?.key.equals(good.key)) {
+      if (good !== undefined && isNews(held, good)) {
         await take(good);
         return { againMs };
       }
-      const shut = strange.length > 0 || given.size > 0;
+      const shut = strange.length > 0 || [...given.values()].some(({ key }) => !ours.has(fingerprint(key)));
       return { conditions: shut ? [waiting(held.current, asked, voters.map(nameIn(cards)))] : [], againMs };
     },
   };

@@ -27,16 +27,20 @@ async function member(t: TestContext, recipients: readonly number[]) {
     evicted,
   });
   const deps = { etcd, fingerprints: () => [rotation.newFingerprint] };
-  server.channel.handle(REKEY, async ({ id, replacedKey }) => answerRekey(deps, id, replacedKey));
+  const named: (string | undefined)[] = [];
+  server.channel.handle(REKEY, async ({ id, replacedKey }) => {
+    named.push(replacedKey);
+    return answerRekey(deps, id, replacedKey);
+  });
   const finish = async () => {
     const stored = (await readRotation(etcd)) ?? assert.fail();
     await moveRotation(etcd, stored, { phase: 'done' });
   };
-  return { etcd, rotation, server, evicted, finish };
+  return { etcd, rotation, server, evicted, finish, named };
 }
 
-const ask = (peer: Awaited<ReturnType<typeof startPeer>>, at: Awaited<ReturnType<typeof member>>) =>
-  peer.channel.call(at.server.target, REKEY, {}, { replaced: true });
+const ask = (peer: Awaited<ReturnType<typeof startPeer>>, at: Awaited<ReturnType<typeof member>>, byte = 1) =>
+  peer.channel.call(at.server.target, REKEY, {}, { replaced: keyOf(byte).fingerprint });
 
 test('a node that was off gets the new key with its old one, and no other node can read it', async (t) => {
   const at = await member(t, [3, 4]);
@@ -51,10 +55,22 @@ test('a node that was off gets the new key with its old one, and no other node c
   assert.deepEqual(at.server.refusals.list(), []);
 });
 
+test('a node that already sends with the new key asks with the old one', async (t) => {
+  const at = await member(t, [3]);
+  const behind = await startPeer(t, 3, { keys: [keyOf(2), keyOf(1)] });
+  await ask(behind, at);
+  assert.deepEqual(at.named, [fingerprint(OLD)]);
+});
+
 test('the old key allows only that request', async (t) => {
   const at = await member(t, [3]);
   const sleeper = await startPeer(t, 3, { keys: [keyOf(1)] });
-  const { refused } = await sleeper.channel.call(at.server.target, 'card', {}, { replaced: true });
+  const { refused } = await sleeper.channel.call(
+    at.server.target,
+    'card',
+    {},
+    { replaced: fingerprint(OLD) },
+  );
   assert.equal(refused?.code, 'other-key');
   assert.equal((await sleeper.channel.call(at.server.target, 'card', {})).refused?.code, 'other-key');
 });
@@ -70,7 +86,7 @@ test('evicted, unregistered and unknown nodes get no key', async (t) => {
   const unknown = await startPeer(t, 6, { keys: [keyOf(1)] });
   assert.match((await ask(unknown, at)).refused?.reason ?? '', /not registered/);
   const stranger = await startPeer(t, 7, { keys: [keyOf(9)] });
-  assert.equal((await ask(stranger, at)).refused?.code, 'other-key');
+  assert.equal((await ask(stranger, at, 9)).refused?.code, 'other-key');
   assert.match(at.server.lines.join(''), /never ours/);
 });
 

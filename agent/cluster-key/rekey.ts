@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { AgentError } from '../errors.ts';
-import { PHASES, type Phase } from '../identity/key-uses.ts';
+import { type ClusterKey, PHASES, type Phase } from '../identity/key-uses.ts';
 import { KEYS } from '../records/keys.ts';
 import { majorityOf } from './last-voters.ts';
 import { openCopy, type RotationEtcd, readRotation, readSealed } from './rotation-records.ts';
@@ -79,6 +79,24 @@ export function readGiven(answer: unknown, meshPrivateKey: Uint8Array): Given | 
   const { rotation, number, phase, newFingerprint, sealed } = data;
   const key = openCopy(sealed, { id: rotation, newFingerprint }, meshPrivateKey);
   return key && { rotation, number, phase, key };
+}
+
+/** The key that the others have replaced, unless this node has dropped it too. Pure. */
+export function keyToAskWith({ current, next }: ClusterKey): Buffer {
+  return next?.phase === 'drop' ? next.key : current;
+}
+
+/**
+ * Whether a node without etcd takes what it was given. Pure.
+ *
+ * A key that it does not hold counts once the others drop the old one: before, it would be seen by gossip and waited
+ * for, perhaps with certificates that nobody trusts. A key that it holds counts when the others are two phases ahead:
+ * they went on without it, and refuse its certificate or it theirs.
+ */
+export function isNews({ current, next }: ClusterKey, { key, phase }: Given): boolean {
+  if (key.equals(current)) return false;
+  const least = next?.key.equals(key) ? PHASES.indexOf(next.phase) + 2 : PHASES.indexOf('drop');
+  return PHASES.indexOf(phase) >= least;
 }
 
 /**

@@ -65,6 +65,7 @@ export function rotationController(deps: RotationDeps): Controller {
         alive: [...new Set([self.id, ...alive])].filter((id) => !evicted.has(id)),
         voters: consensus?.voters ?? [],
         quorum: consensus?.quorum ?? false,
+        timersChange: view.get('registry')?.timers?.turn !== undefined,
       },
     );
   }

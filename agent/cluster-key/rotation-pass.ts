@@ -43,7 +43,7 @@ interface RotationSelf {
   readonly drives: boolean;
 }
 
-type RotationSituation = Pick<DriverSituation, 'alive' | 'voters' | 'quorum'>;
+type RotationSituation = Pick<DriverSituation, 'alive' | 'voters' | 'quorum' | 'timersChange'>;
 
 export interface PassResult {
   readonly rotation: Rotation | undefined;

@@ -66,7 +66,7 @@ async function transcript(): Promise<string> {
           isVoter: VOTERS.includes(name),
           drives: name === 'alpha',
         },
-        { alive: ALL, voters: VOTERS.map(idOf), quorum: true },
+        { alive: ALL, voters: VOTERS.map(idOf), quorum: true, timersChange: false },
       );
       if (moved) quiet = 0;
       const acknowledged = (await readAcks(etcd)).get(idOf(name))?.phase;

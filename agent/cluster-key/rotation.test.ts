@@ -3,12 +3,18 @@ import { createHash, randomBytes } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { publicKeyOf } from '../identity/ed25519.ts';
-import { type ClusterKey, certificateKeys, keysInUse, type NextKey } from '../identity/key-uses.ts';
+import {
+  type ClusterKey,
+  certificateKeys,
+  keyInForce,
+  keysInUse,
+  type NextKey,
+} from '../identity/key-uses.ts';
 import { fingerprint } from '../identity/keys.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { randomFrom } from '../testing/random.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { answerRekey, believed, type Given, readGiven } from './rekey.ts';
+import { answerRekey, believed, type Given, isNews, keyToAskWith, readGiven } from './rekey.ts';
 import { rotationPass } from './rotation-pass.ts';
 import { beginRotation, readRotation, takeSealed } from './rotation-records.ts';
 import { adoptNextKey, holdNextKey, loadHeldKeys, nextKeyFile } from './rotation-store.ts';
@@ -46,7 +52,7 @@ async function simulate(seed: number, crashes: boolean) {
   }));
   await beginRotation(etcd, recipients, OLD, randomBytes, new Date(0));
 
-  /** Certificates fit both ways with some other voter that is up: etcd can be reached, and gossip goes on. */
+  /** Certificates fit both ways with some other voter that is up: etcd can be reached. */
   const reaches = (machine: Machine) =>
     machines.some(
       (other) =>
@@ -61,7 +67,7 @@ async function simulate(seed: number, crashes: boolean) {
   let rekeyed = 0;
   const rekey = async (machine: Machine) => {
     const given = new Map<string, Given>();
-    const mark = fingerprint(machine.held.current);
+    const mark = fingerprint(keyToAskWith(machine.held));
     for (const other of machines) {
       const keys = [...keysInUse(other.applied), ...other.retired];
       if (other === machine || !other.alive || !keys.some((key) => fingerprint(key) === mark)) continue;
@@ -71,7 +77,7 @@ async function simulate(seed: number, crashes: boolean) {
       if (got !== undefined) given.set(other.id, got);
     }
     const good = believed(given, voters);
-    if (good === undefined) return;
+    if (good === undefined || !isNews(machine.held, good)) return;
     rekeyed += 1;
     machine.held =
       good.phase === 'drop' || good.phase === 'done'
@@ -84,7 +90,9 @@ async function simulate(seed: number, crashes: boolean) {
     const power = () => {
       if (crashes && random(12) === 0) throw new Error('power cut');
     };
-    const alive = machines.filter((other) => other.alive && reaches(other));
+    // Gossip may lose a node that runs, and sees one that cannot reach etcd.
+    const isSeen = (other: Machine) => other === machine || !crashes || random(10) > 0;
+    const alive = machines.filter((other) => other.alive && gossip(machine, other) && isSeen(other));
     const reached = () => (machine.held.reached === undefined ? {} : { reached: machine.held.reached });
     await rotationPass(
       etcd,
@@ -134,7 +142,8 @@ async function simulate(seed: number, crashes: boolean) {
       {
         alive: alive.map(({ id }) => id),
         voters,
-        quorum: alive.filter(({ id }) => voters.includes(id)).length >= 2,
+        quorum: machines.filter((one) => one.alive && voters.includes(one.id) && reaches(one)).length >= 2,
+        timersChange: false,
       },
     );
   };
@@ -162,6 +171,13 @@ async function simulate(seed: number, crashes: boolean) {
   }
   const end = await readRotation(etcd);
   return { machines, end, rekeyed };
+}
+
+/** Each understands the key with which the other sends. */
+function gossip({ applied: a }: Machine, { applied: b }: Machine): boolean {
+  const reads = (one: ClusterKey, other: ClusterKey) =>
+    keysInUse(one).some((key) => key.equals(keyInForce(other)));
+  return reads(a, b) && reads(b, a);
 }
 
 function trusts(a: ClusterKey, b: ClusterKey): boolean {

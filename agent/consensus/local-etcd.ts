@@ -21,7 +21,7 @@ export interface LocalEtcd {
   observe(): Promise<UnitState>;
   /** Start it if it does not run. After a failed run only when the pause is over. */
   start(wish: Wish, nowMs: number, force?: boolean): Promise<void>;
-  /** It runs with outdated settings or an outdated list of authorities. */
+  /** It runs with outdated settings or authorities, or with unknown ones: the agent ended before it had noted them. */
   isOutdated(wish: Wish, unit: UnitState): Promise<boolean>;
   stop(): Promise<void>;
 }
@@ -93,10 +93,7 @@ export function createLocalEtcd(paths: Paths, units: Units): LocalEtcd {
       await units.start({ name: 'etcd', argv: memberArgv(configFile), configDigest: await digest(wish) });
       wasStarted = true;
     },
-    isOutdated: async (wish, unit) =>
-      unit.state === 'running' &&
-      unit.configDigest !== undefined &&
-      unit.configDigest !== (await digest(wish)),
+    isOutdated: async (wish, unit) => unit.state === 'running' && unit.configDigest !== (await digest(wish)),
     async stop() {
       await units.stop('etcd', STOP_MS);
       wasStarted = false;

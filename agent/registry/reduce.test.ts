@@ -71,7 +71,7 @@ test('a turn for no node is reported as ignored, and can still be ended', () => 
     voters: [{ id: ID, answers: true }],
     reports: new Map([...Object.entries(reports ?? {}), [ID, report]]),
     turn: given,
-    isGrowing: false,
+    isBusy: false,
     patience: {},
     nameOf: (id) => id,
   });

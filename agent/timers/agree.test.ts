@@ -13,7 +13,7 @@ function facts(more: Partial<AgreementFacts> & { needs?: Record<string, Report> 
     voters: ['a', 'b', 'c'].map((id) => ({ id, answers: true })),
     reports: new Map(Object.entries(needs)),
     turn: undefined,
-    isGrowing: false,
+    isBusy: false,
     patience: {},
     nameOf: (id) => id.toUpperCase(),
     ...rest,
@@ -113,15 +113,15 @@ test('with two voters, neither restarts its etcd; a single voter does', () => {
   assert.deepEqual(planAgreement(alone).step, { kind: 'give-turn', id: 'a' });
 });
 
-test('no etcd restarts while nodes become members, but the wait has a limit', () => {
+test('no etcd restarts while nodes become members or the key changes, but the wait has a limit', () => {
   const agreed = { ...AGREED, step: 'slow' } as const;
   const alone = {
     agreed,
     needs: { a: { need: 'slow', runs: 'normal' } },
     voters: [{ id: 'a', answers: true }],
   } as const;
-  assert.equal(planAgreement(facts({ ...alone, isGrowing: true })).step.kind, 'none');
-  const { step, nowMs } = untilStep(facts({ ...alone, isGrowing: true }));
+  assert.equal(planAgreement(facts({ ...alone, isBusy: true })).step.kind, 'none');
+  const { step, nowMs } = untilStep(facts({ ...alone, isBusy: true }));
   assert.deepEqual([step, nowMs], [{ kind: 'give-turn', id: 'a' }, 120_000]);
 });
 

@@ -34,8 +34,11 @@ export interface AgreementFacts {
   readonly voters: readonly { readonly id: string; readonly answers: boolean }[];
   readonly reports: ReadonlyMap<string, Report>;
   readonly turn: string | undefined;
-  /** Nodes become members of etcd: each of them asks the voters that there are, and etcd ends when none answers. */
-  readonly isGrowing: boolean;
+  /**
+   * Nodes become members of etcd: each of them asks the voters that there are, and etcd ends when none answers. Or the
+   * cluster key is being changed, for which the voters take turns too.
+   */
+  readonly isBusy: boolean;
   readonly patience: Patience;
   readonly nameOf: (id: string) => string;
 }
@@ -46,7 +49,7 @@ export interface Patience {
   readonly slowerLastsMs?: number | undefined;
   readonly someNeedSlowerMs?: number | undefined;
   readonly fasterDoesMs?: number | undefined;
-  readonly growsMs?: number | undefined;
+  readonly busyMs?: number | undefined;
   readonly turn?: { readonly id: string; readonly sinceMs: number } | undefined;
 }
 
@@ -67,8 +70,8 @@ const CALM_SECONDS = 600;
 const LONGEST_CALM_SECONDS = 4 * 3_600;
 /** Of the calm, when no etcd has to be restarted for the faster step. */
 const LEASE_ONLY = 0.1;
-/** The longest wait for new members: perhaps it is the old pace that keeps them from coming. */
-const GROWING_MS = 120_000;
+/** The longest wait for a busy cluster: perhaps it is the old pace that keeps it so. */
+const BUSY_MS = 120_000;
 /** A node that does not take its turn must not hold up the others. */
 export const TURN_MS = 180_000;
 
@@ -93,7 +96,7 @@ export function planAgreement(facts: AgreementFacts): {
     slowerLastsMs: since(compareSteps(lasting, agreed.step) > 0, facts.patience.slowerLastsMs),
     someNeedSlowerMs: since(compareSteps(wanted, agreed.step) > 0, facts.patience.someNeedSlowerMs),
     fasterDoesMs: since(compareSteps(wanted, agreed.step) < 0, facts.patience.fasterDoesMs),
-    growsMs: since(facts.isGrowing, facts.patience.growsMs),
+    busyMs: since(facts.isBusy, facts.patience.busyMs),
   };
   const next = changeOf(agreed, lasting, wanted, waited, nowMs);
   if (next !== undefined && facts.turn === undefined) {
@@ -151,8 +154,8 @@ function turnOf(
   // The last voter with a turn comes last, in case it did not use it.
   const at = before === undefined ? -1 : order.indexOf(before.id);
   const next = [...order.slice(at + 1), ...order.slice(0, at + 1)].find((id) => !isDone(id));
-  const isForming = waited.growsMs !== undefined && nowMs - waited.growsMs < GROWING_MS;
-  const give = next !== undefined && !isForming && mayStop(voters, next);
+  const waits = waited.busyMs !== undefined && nowMs - waited.busyMs < BUSY_MS;
+  const give = next !== undefined && !waits && mayStop(voters, next);
   return {
     step: give ? { kind: 'give-turn', id: next } : { kind: 'none' },
     patience: { ...waited, turn: before },

@@ -74,7 +74,7 @@ export function createAgreeing({ client, log }: AgreeingDeps): Agreeing {
 function factsOf(
   view: View,
   self: string,
-): Pick<AgreementFacts, 'agreed' | 'turn' | 'reports' | 'isGrowing' | 'nameOf'> {
+): Pick<AgreementFacts, 'agreed' | 'turn' | 'reports' | 'isBusy' | 'nameOf'> {
   const { voters = [], learners = [] } = view.get('consensus') ?? {};
   const { agreed, turn, reports = {} } = view.get('registry')?.timers ?? {};
   const cards = view.get('cards') ?? [];
@@ -83,7 +83,8 @@ function factsOf(
     agreed,
     turn,
     reports: new Map(Object.entries(reports)),
-    isGrowing:
+    isBusy:
+      view.get('clusterKey')?.next !== undefined ||
       voters.length < targetVoters(cards.length + 1) ||
       // With two nodes, one stays a copy permanently.
       (cards.length === 1 && learners.length === 0) ||

@@ -48,7 +48,7 @@ export function createTimers({ client, paths, log }: TimersDeps): Controller {
 
   return {
     name: 'timers',
-    inputs: ['facts', 'consensus', 'registry'],
+    inputs: ['facts', 'clusterKey', 'consensus', 'registry'],
     outputs: ['timers'],
     async reconcile(view: View): Promise<Outcome> {
       const found = selfIn(view);

@@ -122,7 +122,7 @@ function run(seed: number): Result {
       voters: nodes.map((node) => ({ id: node.id, answers: serves(node) })),
       reports,
       turn: etcd.turn,
-      isGrowing: false,
+      isBusy: false,
       patience: leader.patience,
       nameOf: (id) => id,
     });

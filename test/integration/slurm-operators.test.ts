@@ -50,14 +50,20 @@ describe('SLURM for its operators', () => {
     told(t, cluster, async () => {
       const [first] = nodes();
       assert.ok(first);
+      const before = (await first.agentStatus()).cluster.keyFingerprint;
       const burst = submit(first, { prefix: 'key', count: 60, seconds: 1, pauseSeconds: 0.3 });
       await first.must(['node-agent', 'key', 'rotate', '--yes']);
       const { accepted } = await burst;
       assert.equal(accepted.length, 60);
       await eachOnce(accepted);
-      await until('the key has changed', async () =>
-        assert.match(await first.must(['node-agent', 'events']), /key\.rotated/),
-      );
+      await until('the key has changed', async () => {
+        // An agent that restarts at the end of the change does not record it.
+        const events = await Promise.all(nodes().map((machine) => machine.must(['node-agent', 'events'])));
+        const last = events.map((text) => text.split('\n').slice(-8).join('\n'));
+        assert.ok(/key\.rotated/.test(events.join()), last.join('\n'));
+        for (const machine of nodes())
+          assert.notEqual((await machine.agentStatus()).cluster.keyFingerprint, before, machine.name);
+      });
       // Messages of a node with another key are dropped, and it does not repeat them.
       const log = ['journalctl', '--unit=clusteros-role-slurm-controller', '--output=cat', '--no-pager'];
       for (const machine of nodes()) {

@@ -21,9 +21,10 @@ export async function callPeer(
   const asMember = options.token === undefined && !options.replaced;
   if (self.card === undefined && asMember) return { failed: 'this node has no card yet' };
   const keyKind = options.replaced ? 'rekey' : 'key';
+  const usable = self.keys.filter(({ fingerprint }) => (options.replaced ?? fingerprint) === fingerprint);
   const keys =
     options.token === undefined
-      ? self.keys.map((one) => ({
+      ? usable.map((one) => ({
           identity: `${keyKind}:${one.fingerprint}`,
           key: one.channel,
           entry: options.replaced ? { replacedKey: one.fingerprint } : {},

@@ -82,8 +82,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** Call with an enrolment token in place of the cluster key. */
   readonly token?: TokenKey | undefined;
-  /** Call with a cluster key that others may have replaced meanwhile. Proves our identity, shows no card. */
-  readonly replaced?: boolean | undefined;
+  /** Call with the cluster key of this fingerprint, which others may have replaced. Proves our identity, shows no card. */
+  readonly replaced?: string | undefined;
   /** Shorter than the usual 5 s. */
   readonly timeoutMs?: number | undefined;
 }

@@ -14,6 +14,7 @@ import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const LONG_MS = 180_000;
 
@@ -121,6 +122,28 @@ test('machines join by token, and a key rotation loses neither writes nor offlin
       { forMs: 15_000, everyMs: 1_000 },
     );
     t.diagnostic(describeReport(await checker.finish([...voters, fourth])));
+  });
+});
+
+test('a voter that loses its power in the middle of a key rotation returns with the new key', {
+  skip: depth('a power cut during a key rotation', 3),
+}, async (t) => {
+  await withCluster(t, { hosts: 3, seed: { key: newKey() } }, async ({ machines }) => {
+    const [first, , last] = machines;
+    assert.ok(first && last);
+    await formCluster(machines);
+    await first.must(['node-agent', 'key', 'rotate', '--yes']);
+    const next = `${last.paths.state}/cluster.key.next`;
+    const sendsNew = async () => /"phase":"(use|trust)"/.test(await last.readText(next));
+    await eventually('it sends with the new key, and has its old certificate', sendsNew, {
+      deadlineMs: LONG_MS,
+    });
+    await last.powerCut();
+    const isDone = async () => (await eventsOf(first)).includes('key.rotated');
+    await eventually('the others have changed the key', isDone, { deadlineMs: LONG_MS, everyMs: 1_000 });
+    await last.powerOn();
+    await settled(machines);
+    assert.equal(await keyOf(last), await keyOf(first));
   });
 });
 
