@@ -1,9 +1,11 @@
-import { AgentError, expected } from '../../../errors.ts';
+import { expected } from '../../../errors.ts';
 import { clock } from '../../../host.ts';
 import { until } from '../../until.ts';
 import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm, stateFolder as stateFolderOf } from '../commands.ts';
+import type { Ask } from '../departed.ts';
 import type { Ended } from './ended.ts';
+import { ANSWER_MS, insisting, noAnswer } from './insist.ts';
 import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';
 import {
@@ -21,7 +23,6 @@ import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts
 import type { Strays } from './strays.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
 
-const ANSWER_MS = 60_000;
 /** The time for the nodes to report their jobs; one that is off does not delay the others any longer. */
 const NODES_MS = 30_000;
 /** Their reports have been processed by then. */
@@ -48,6 +49,7 @@ export async function recover(
 ): Promise<Unasked | undefined> {
   const [config, stateFolder] = [configFile(context.paths), stateFolderOf(context)];
   const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
+  const insist = insisting(ask, signal);
   const asking = { ...context, recovery: signal };
   // At once: this controller hears of all exits from here on.
   const takenMs = Date.parse(crash.takenAt) || 0;
@@ -69,7 +71,7 @@ export async function recover(
   const done = dealtWith(before, queue, scripts, log, onNodes);
   const left = scripts.filter(({ job }) => !done.has(job));
   const repair = planRepair(queue, left, log, onNodes, takenMs / 1_000);
-  for (const job of repair.ended) await end(job, queue, ask);
+  for (const job of repair.ended) await end(job, queue, insist);
   /** Those that run somewhere, until they have ended. */
   const open = new Set([
     ...repair.strays.held.map(({ name }) => name),
@@ -80,12 +82,12 @@ export async function recover(
     await forgetScripts(stateFolder, [...open]);
   };
   for (const { name } of repair.strays.held) {
-    await ask('scontrol', 'hold', name);
+    await insist('scontrol', 'hold', name);
     await ask('scontrol', 'update', `jobid=${name}`, 'comment=runs since before the controller moved');
     strays.add({
       job: name,
-      done: () => end({ job: name, name, state: 'ENDED', endedAt: 0 }, queue, ask).then(() => close(name)),
-      again: () => ask('scontrol', 'release', name).then(() => close(name)),
+      done: () => end({ job: name, name, state: 'ENDED', endedAt: 0 }, queue, insist).then(() => close(name)),
+      again: () => insist('scontrol', 'release', name).then(() => close(name)),
     });
   }
   const numbers = new Map(before.flatMap(({ was, now }) => (now === undefined ? [] : [[was, now]])));
@@ -124,8 +126,6 @@ function allTold(states: string): boolean {
     .every((state) => !/\*$|^unknown/i.test(state));
 }
 
-type Ask = (...argv: [string, ...string[]]) => Promise<string | undefined>;
-
 /** @returns whether slurmctld has answered each time */
 async function openPartitions(ask: Ask): Promise<boolean> {
   const shown = await ask('sinfo', '--noheader', '--format=%R');
@@ -155,9 +155,4 @@ async function end(job: Ended, queue: readonly Queued[], ask: Ask): Promise<void
     `comment=ended before the controller moved: ${job.state}`,
   );
   await ask('scancel', '--quiet', job.name);
-}
-
-function noAnswer(): AgentError {
-  const message = 'slurmctld stopped answering while its queue was put right after a crash';
-  return new AgentError({ code: 'program.failed', exit: 'internal', message });
 }

@@ -1,3 +1,4 @@
+import { expected } from '../../../errors.ts';
 import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
 import { type Said, saidBy } from '../journal.ts';
@@ -35,7 +36,8 @@ export function createStrays(): Strays {
     add: (stray) => void left.set(stray.job, stray),
     async follow(context, ms, signal) {
       for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
-        if (left.size > 0) await look(context, signal);
+        // What fails is done at the next look.
+        if (left.size > 0) await look(context, signal).catch((error) => expected(error, 'program.'));
         // Most are short, and the others are in no hurry.
         const restMs = left.size > 0 && looks < SOON ? Math.min(leftMs, 1_000) : leftMs;
         await clock.pause(restMs, signal);
