@@ -20,14 +20,18 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    const timer = setTimeout(end, ms);
+    const timer = setTimeout(end, Math.max(0, ms));
     signal?.addEventListener('abort', end, { once: true });
   });
 }
 
-/** Call once, later, unless the returned function is called before. Keeps the process alive until then. */
+/**
+ * Call once, later, unless the returned function is called before. Keeps the process alive until then.
+ *
+ * @param ms may be negative, for a deadline that has passed: Node would warn of that in the journal
+ */
 export function after(ms: number, call: () => void): () => void {
-  const timer = setTimeout(call, ms);
+  const timer = setTimeout(call, Math.max(0, ms));
   return () => clearTimeout(timer);
 }
 

@@ -61,7 +61,7 @@ test('a snapshot does not restore a replaced key: this node is past its rotation
     isVoter: true,
     drives: true,
   };
-  const situation = { alive: [SELF.id], voters: [SELF.id], quorum: true };
+  const situation = { alive: [SELF.id], voters: [SELF.id], quorum: true, timersChange: false };
   for (let pass = 0; pass < 20; pass += 1) await rotationPass(etcd, hooks, self, situation);
   assert.deepEqual(keys.now()?.current, SECOND);
   assert.equal(keys.now()?.next, undefined);
