@@ -107,11 +107,11 @@ test('a node that was left behind in the middle of a change goes on from the pha
   }
 });
 
-test('a node that missed the start of a change waits for its end, and says so', async (t) => {
-  const { keys, look } = await woken(t, 3, 'certify');
+test('a node that missed the start of a change waits for a phase that lets it in, and says so', async (t) => {
+  const { keys, look } = await woken(t, 3, 'trust');
   await look();
   const [condition] = (await look()).conditions ?? [];
-  assert.match(condition?.evidence ?? '', /in phase certify/);
+  assert.match(condition?.evidence ?? '', /in phase trust/);
   assert.deepEqual(keys.now(), { current: OLD });
 });
 

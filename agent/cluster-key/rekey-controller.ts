@@ -17,12 +17,12 @@ import { AgentError } from '../errors.ts';
 import type { Events } from '../events/recorder.ts';
 import { isPresent } from '../genesis/observation.ts';
 import type { Identity } from '../identity/identity.ts';
-import { type ClusterKey, PHASES } from '../identity/key-uses.ts';
+import type { ClusterKey, NextKey } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';
 import type { Log } from '../log.ts';
 import type { KeyHolder } from './held-keys.ts';
 import { type LastVoters, majorityOf } from './last-voters.ts';
-import { believed, type Given, isNews, keyToAskWith, readGiven } from './rekey.ts';
+import { believed, catchUp, type Given, keyToAskWith, readGiven } from './rekey.ts';
 import { isPast } from './rotation.ts';
 
 interface RekeyDeps {
@@ -68,15 +68,11 @@ export function rekeyController(deps: RekeyDeps): Controller {
     asked.set(targetKey(target), afterAsking(asked.get(targetKey(target)), reason, now(), random()));
   };
 
-  const take = async ({ rotation, number, phase, key }: Given): Promise<void> => {
-    const before = keys.now();
-    if (before === undefined) return;
-    const next = { rotation, phase, key };
+  const take = async (before: ClusterKey, next: NextKey, { rotation, number }: Given): Promise<void> => {
     await keys.reach({ id: rotation, number });
-    // If all others have dropped the old key, so do we; otherwise we continue from their phase.
-    if (PHASES.indexOf(phase) >= PHASES.indexOf('drop')) await keys.adopt({ ...next, phase: 'drop' });
+    if (next.phase === 'drop') await keys.adopt(next);
     else await keys.holdNext(next);
-    const details = { from: fingerprint(before.current), to: fingerprint(key) };
+    const details = { from: fingerprint(before.current), to: fingerprint(next.key) };
     deps.log.info('took the new cluster key', details);
     deps.events.record({
       kind: 'key.taken',
@@ -119,8 +115,10 @@ export function rekeyController(deps: RekeyDeps): Controller {
       await Promise.all(targets.map((target) => ask(target, identity, held)));
       const voters = await deps.voters.now();
       const good = believed(given, voters, view.get('consensus')?.follow);
-      if (good !== undefined && isNews(held, good)) {
-        await take(good);
+      // The keys as they are after the calls: the rotation may have gone on meanwhile.
+      const next = good && catchUp(keys.now() ?? held, good);
+      if (good !== undefined && next !== undefined) {
+        await take(held, next, good);
         return { againMs };
       }
       const shut = strange.length > 0 || [...given.values()].some(({ key }) => !ours.has(fingerprint(key)));

@@ -3,11 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import { REKEY } from '../discovery/channel/answering.ts';
 import { identityOf, keyOf, startPeer } from '../discovery/testing/peers.ts';
+import type { ClusterKey } from '../identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../identity/keys.ts';
 import { inTime, RETIRED_MS, retire } from '../identity/retired-keys.ts';
 import { KEYS } from '../records/keys.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
-import { answerRekey, believed, type Given, readGiven } from './rekey.ts';
+import { answerRekey, believed, catchUp, type Given, readGiven } from './rekey.ts';
 import { beginRotation, moveRotation, readRotation } from './rotation-records.ts';
 
 const OLD = Buffer.alloc(32, 1);
@@ -124,7 +125,26 @@ test('the new key is accepted only from a majority of the last voters', () => {
     ['a', given(2, 'certify')],
     ['b', given(2, 'drop')],
   ]);
-  assert.equal(believed(phases, known)?.phase, 'drop');
+  assert.equal(believed(phases, known)?.phase, 'certify');
+});
+
+test('a node that meets a later change takes its key only when its certificate would be accepted', () => {
+  const [second, third] = [Buffer.alloc(32, 2), Buffer.alloc(32, 3)];
+  const later = (phase: Given['phase']): Given => ({
+    ...{ rotation: 'b', number: 2, phase },
+    ...{ key: third, oldFingerprint: fingerprint(second) },
+  });
+  const taken = (held: ClusterKey, phase: Given['phase']) => {
+    const next = catchUp(held, later(phase));
+    return next && `${next.key[0]} ${next.phase}`;
+  };
+  assert.equal(taken({ current: second }, 'trust'), undefined);
+  assert.equal(taken({ current: second }, 'certify'), '3 certify');
+  assert.equal(taken({ current: OLD }, 'certify'), undefined);
+  assert.equal(taken({ current: OLD }, 'done'), '3 drop');
+  // The others gossip with it, and wait for it.
+  const halfway = { current: OLD, next: { rotation: 'a', phase: 'use', key: second } } as const;
+  assert.equal(taken(halfway, 'distribute'), '2 drop');
 });
 
 test('a replaced key is kept for thirty days, only to prove that a node had it', () => {

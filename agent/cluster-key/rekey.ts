@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { AgentError } from '../errors.ts';
-import { type ClusterKey, PHASES, type Phase } from '../identity/key-uses.ts';
+import { type ClusterKey, type NextKey, PHASES, type Phase } from '../identity/key-uses.ts';
+import { fingerprint } from '../identity/keys.ts';
 import { KEYS } from '../records/keys.ts';
 import { majorityOf } from './last-voters.ts';
 import { openCopy, type RotationEtcd, readRotation, readSealed } from './rotation-records.ts';
@@ -17,6 +18,7 @@ interface RekeyAnswer {
   readonly rotation: string;
   readonly number: number;
   readonly phase: Phase;
+  readonly oldFingerprint: string;
   readonly newFingerprint: string;
   /** See `seal.ts`: only the node itself can open it. */
   readonly sealed: string;
@@ -26,6 +28,11 @@ const answerSchema = z.object({
   rotation: z.string().regex(/^[0-9a-f]{16}$/),
   number: z.int().min(0).max(1_000_000_000).default(0),
   phase: z.enum(PHASES),
+  /** Older agents do not say it. */
+  oldFingerprint: z
+    .string()
+    .regex(/^[0-9a-f]{8}$/)
+    .optional(),
   newFingerprint: z.string().regex(/^[0-9a-f]{8}$/),
   sealed: z.string().max(1024),
 });
@@ -46,7 +53,7 @@ export async function answerRekey(
   if (replacedKey === undefined) throw refuse('rekey.no-key', 'it names no replaced key');
   const stored = await readRotation(etcd, { serializable: true });
   if (stored === undefined) throw refuse('rekey.none', 'the cluster key was never changed');
-  const { id, number, phase, newFingerprint } = stored.rotation;
+  const { id, number, phase, oldFingerprint, newFingerprint } = stored.rotation;
   if (newFingerprint === replacedKey) throw refuse('rekey.same', 'that is the current cluster key');
   if (!fingerprints().includes(newFingerprint)) {
     throw refuse('rekey.behind', 'this node does not have the newest key yet');
@@ -57,7 +64,7 @@ export async function answerRekey(
   if (sealed === undefined) {
     throw refuse('rekey.unknown', `node ${node} was not registered when the key was changed`);
   }
-  return { rotation: id, number, phase, newFingerprint, sealed };
+  return { rotation: id, number, phase, oldFingerprint, newFingerprint, sealed };
 }
 
 function refuse(code: string, message: string): AgentError {
@@ -70,15 +77,17 @@ export interface Given {
   readonly number: number;
   readonly phase: Phase;
   readonly key: Buffer;
+  /** Of the key that it replaces. */
+  readonly oldFingerprint?: string | undefined;
 }
 
 /** Read an answer; undefined when there is no key for us in it. Never throws. Pure. */
 export function readGiven(answer: unknown, meshPrivateKey: Uint8Array): Given | undefined {
   const { data } = answerSchema.safeParse(answer);
   if (data === undefined) return undefined;
-  const { rotation, number, phase, newFingerprint, sealed } = data;
+  const { rotation, number, phase, oldFingerprint, newFingerprint, sealed } = data;
   const key = openCopy(sealed, { id: rotation, newFingerprint }, meshPrivateKey);
-  return key && { rotation, number, phase, key };
+  return key && { rotation, number, phase, key, oldFingerprint };
 }
 
 /** The key that the others have replaced, unless this node has dropped it too. Pure. */
@@ -87,21 +96,26 @@ export function keyToAskWith({ current, next }: ClusterKey): Buffer {
 }
 
 /**
- * Whether a node without etcd takes what it was given. Pure.
+ * Where a node that cannot reach etcd goes on, after what it was given. Pure.
  *
- * A key that it does not hold counts once the others drop the old one: before, it would be seen by gossip and waited
- * for, perhaps with certificates that nobody trusts. A key that it holds counts when the others are two phases ahead:
- * they went on without it, and refuse its certificate or it theirs.
+ * @returns in the phase `drop`, a key to adopt; undefined when the node only lacks a quorum, or must wait
  */
-export function isNews({ current, next }: ClusterKey, { key, phase }: Given): boolean {
-  if (key.equals(current)) return false;
-  const least = next?.key.equals(key) ? PHASES.indexOf(next.phase) + 2 : PHASES.indexOf('drop');
-  return PHASES.indexOf(phase) >= least;
+export function catchUp({ current, next }: ClusterKey, given: Given): NextKey | undefined {
+  const { rotation, phase, key, oldFingerprint } = given;
+  if (key.equals(current)) return undefined;
+  // With a new key gossip sees the node, and the rotation waits for it: so not before etcd would accept its certificate.
+  const accepted = PHASES.indexOf(oldFingerprint === fingerprint(current) ? 'certify' : 'drop');
+  // Those that are two phases ahead went on without it. One phase is the usual wait for a turn.
+  const least = next?.key.equals(key) ? PHASES.indexOf(next.phase) + 2 : accepted;
+  if (PHASES.indexOf(phase) >= least) return { rotation, key, phase: phase === 'done' ? 'drop' : phase };
+  const isReplacedAgain = next !== undefined && oldFingerprint === fingerprint(next.key);
+  return isReplacedAgain ? { ...next, phase: 'drop' } : undefined;
 }
 
 /**
  * The accepted key: one that a majority of the voters gave, as of when this node last saw a quorum. Nodes learned of
- * since may be inventions of a machine that was evicted meanwhile: it holds our old key, too. Pure.
+ * since may be inventions of a machine that was evicted meanwhile: it holds our old key, too. The phase is one that
+ * a majority has reached. Pure.
  *
  * @param given by node id
  * @param vouched one that an operator told us to follow: it is believed alone
@@ -116,5 +130,5 @@ export function believed(
   const voices = [...given].filter(([id]) => voters.includes(id)).map(([, one]) => one);
   return voices
     .filter(({ key }) => voices.filter((other) => other.key.equals(key)).length >= majorityOf(voters))
-    .sort((a, b) => PHASES.indexOf(b.phase) - PHASES.indexOf(a.phase))[0];
+    .sort((a, b) => PHASES.indexOf(b.phase) - PHASES.indexOf(a.phase))[majorityOf(voters) - 1];
 }

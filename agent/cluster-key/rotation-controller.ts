@@ -65,7 +65,7 @@ export function rotationController(deps: RotationDeps): Controller {
         alive: [...new Set([self.id, ...alive])].filter((id) => !evicted.has(id)),
         voters: consensus?.voters ?? [],
         quorum: consensus?.quorum ?? false,
-        timersChange: view.get('registry')?.timers?.turn !== undefined,
+        timersChange: alive.includes(view.get('registry')?.timers?.turn ?? ''),
       },
     );
   }
@@ -139,7 +139,7 @@ function stuckCondition(rotation: Rotation | undefined, names: string, reason: s
     summary: `the change of the cluster key waits${names === '' ? '' : ` for ${names}`}`,
     evidence: `phase ${rotation?.phase ?? 'unknown'}: ${reason}`,
     endedBy:
-      'repair the named nodes (node-agent status on them), or turn them off: the change does not wait for those',
+      'repair the named nodes (node-agent status on them), or turn them off if most voters stay on: the change does not wait for nodes that are off',
   };
 }
 

@@ -14,7 +14,7 @@ import { fingerprint } from '../identity/keys.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { randomFrom } from '../testing/random.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
-import { answerRekey, believed, type Given, isNews, keyToAskWith, readGiven } from './rekey.ts';
+import { answerRekey, believed, catchUp, type Given, keyToAskWith, readGiven } from './rekey.ts';
 import { rotationPass } from './rotation-pass.ts';
 import { beginRotation, readRotation, takeSealed } from './rotation-records.ts';
 import { adoptNextKey, holdNextKey, loadHeldKeys, nextKeyFile } from './rotation-store.ts';
@@ -77,12 +77,10 @@ async function simulate(seed: number, crashes: boolean) {
       if (got !== undefined) given.set(other.id, got);
     }
     const good = believed(given, voters);
-    if (good === undefined || !isNews(machine.held, good)) return;
+    const next = good && catchUp(machine.held, good);
+    if (next === undefined) return;
     rekeyed += 1;
-    machine.held =
-      good.phase === 'drop' || good.phase === 'done'
-        ? { current: good.key }
-        : { current: machine.held.current, next: good };
+    machine.held = next.phase === 'drop' ? { current: next.key } : { current: machine.held.current, next };
     machine.applied = machine.held;
   };
 

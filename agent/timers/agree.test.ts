@@ -125,6 +125,13 @@ test('no etcd restarts while nodes become members or the key changes, but the wa
   assert.deepEqual([step, nowMs], [{ kind: 'give-turn', id: 'a' }, 120_000]);
 });
 
+test('a dead voter gets no turn', () => {
+  const needs = { a: { need: 'slow', runs: 'slow' }, c: { need: 'slow', runs: 'normal' } } as const;
+  const seen = ['a', 'b', 'c'].map((id) => ({ id, answers: id !== 'c' }));
+  const { step } = planAgreement(facts({ agreed: { ...AGREED, step: 'slow' }, needs, voters: seen }));
+  assert.equal(step.kind, 'none');
+});
+
 test('voters with fixed timers get no turn, and an unused turn goes to the next', () => {
   const agreed = { ...AGREED, step: 'slow' } as const;
   const old: Report = { need: 'slow', runs: 'normal' };

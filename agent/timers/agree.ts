@@ -153,7 +153,9 @@ function turnOf(
     .sort((a, b) => Number(a === self) - Number(b === self) || (a < b ? -1 : 1));
   // The last voter with a turn comes last, in case it did not use it.
   const at = before === undefined ? -1 : order.indexOf(before.id);
-  const next = [...order.slice(at + 1), ...order.slice(0, at + 1)].find((id) => !isDone(id));
+  const next = [...order.slice(at + 1), ...order.slice(0, at + 1)].find(
+    (id) => !isDone(id) && answers(facts, id),
+  );
   const waits = waited.busyMs !== undefined && nowMs - waited.busyMs < BUSY_MS;
   const give = next !== undefined && !waits && mayStop(voters, next);
   return {
