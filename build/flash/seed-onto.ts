@@ -93,8 +93,8 @@ async function seedTree(seed: string, workFolder: string): Promise<string> {
   if (status?.isDirectory()) return seed;
   const tree = path.join(workFolder, 'seed');
   await files.makeFolder(tree, 0o700);
-  const isIso = (await files.readBytes(seed)).toString('latin1', 32_769, 32_774) === 'CD001';
-  if (isIso) await run(['xorriso', '-osirrox', 'on', '-indev', seed, '-extract', '/', tree]);
+  if ((await volumeKind(seed)) === 'iso')
+    await run(['xorriso', '-osirrox', 'on', '-indev', seed, '-extract', '/', tree]);
   else await run(['mcopy', '-s', '-n', '-i', seed, '::/*', tree], { env: MTOOLS });
   return tree;
 }
@@ -104,22 +104,25 @@ function isSeed(names: readonly string[]): boolean {
 }
 
 /** By the mark of a boot sector, or of a volume descriptor: not what else an image may be. */
-async function isVolume(seed: string): Promise<boolean> {
+async function volumeKind(seed: string): Promise<'iso' | 'fat' | undefined> {
   const handle = await files.openFile(seed, 'r');
   const at = async (place: number, length: number) =>
     (await handle.read(Buffer.alloc(length), 0, length, place)).buffer.toString('latin1');
   try {
-    return (await at(32_769, 5)) === 'CD001' || (await at(510, 2)) === '\x55\xaa';
+    if ((await at(32_769, 5)) === 'CD001') return 'iso';
+    return (await at(510, 2)) === '\x55\xaa' ? 'fat' : undefined;
   } finally {
     await handle.close();
   }
 }
 
-/** Before anything is written. @throws OperatorError `flash.seed` */
+/** Before anything is written: it is a seed, and can be read here. @throws OperatorError `flash.seed`, `program.missing` */
 export async function assertSeedExists(seed: string): Promise<void> {
   const status = await files.statOrUndefined(seed);
   const inside = status?.isDirectory() ? await files.listFolder(seed) : undefined;
-  if (status?.isFile() && !(await isVolume(seed))) {
+  const kind = status?.isFile() ? await volumeKind(seed) : undefined;
+  if (kind === 'iso') await run(['xorriso', '-version']);
+  if (status?.isFile() && kind === undefined) {
     throw new OperatorError({
       code: 'flash.seed',
       message: `${seed} is not a seed: expected a FAT or ISO 9660 volume`,
