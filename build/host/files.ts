@@ -241,15 +241,10 @@ export async function copyAtomic(from: string, to: string, mode: number): Promis
   }
 }
 
-/** Write pieces one after the other, without the care of {@link writeAtomic}: for files of a build's own folder. */
-export async function writeScratch(file: string, pieces: readonly Uint8Array[]): Promise<void> {
+/** Write without the care of {@link writeAtomic}: for files of a build's own folder. */
+export async function writeScratch(file: string, content: string | Uint8Array): Promise<void> {
   try {
-    const handle = await fs.open(file, 'w');
-    try {
-      for (const piece of pieces) await handle.writeFile(piece);
-    } finally {
-      await handle.close();
-    }
+    await fs.writeFile(file, content);
   } catch (cause) {
     throw storageError('file.unwritable', `cannot write ${file}`, cause);
   }

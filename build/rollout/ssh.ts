@@ -80,7 +80,7 @@ export async function withSsh<T>(
   const jumpHosts = new Map<string, SharedConnection>();
   const wayTo = async (machine: Machine, ...options: readonly string[]): Promise<Way> => {
     const config = path.join(workFolder, machine.name);
-    await files.writeScratch(config, [Buffer.from(sshConfig(machine, places))]);
+    await files.writeScratch(config, sshConfig(machine, places));
     const share = (jump: string) => shareConnection(['ssh', '-F', config], `ssh://${jump}`, { env, signal });
     if (machine.jump !== undefined) await jumpHosts.getOrInsertComputed(machine.jump, share).opened;
     return { ssh: ['ssh', '-F', config, ...options], env, signal };

@@ -43,7 +43,7 @@ export function newAgent(
     const { pieces, missing } = differenceOf(await files.readBytes(file), listed);
     const key = keyOf({ sha256, pieces });
     const write = async (work: string) =>
-      files.writeScratch(path.join(work, NAME), [await promisify(gzip)(missing, { level: 9 })]);
+      files.writeScratch(path.join(work, NAME), await promisify(gzip)(missing, { level: 9 }));
     const place = path.join(
       (await cache.lookup('host', key)) ?? (await cache.store('host', key, write)),
       NAME,
