@@ -21,6 +21,8 @@ test('slower timers of one voter apply to all, one etcd at a time, without losin
       assert.ok(odd);
       await odd.writeFile(odd.paths.config, 'consensus: { timers: slow }\n', 0o600);
       const startMs = clock.monotonicMs();
+      // On a busy machine all may be slow already.
+      await odd.until('it has read the setting', ({ timers }) => timers?.source === 'settings', 60_000);
       await Promise.all(
         machines.map((machine) =>
           machine.until(
@@ -31,8 +33,6 @@ test('slower timers of one voter apply to all, one etcd at a time, without losin
         ),
       );
       t.diagnostic(`slow everywhere after ${((clock.monotonicMs() - startMs) / 1_000).toFixed(0)} s`);
-      const said = await odd.agentStatus();
-      assert.equal(said.timers?.source, 'settings');
       await machines[1]?.until(
         'it is agreed on',
         ({ timers }) => timers?.source === 'cluster' && timers.step === 'slow',
