@@ -1,9 +1,10 @@
 import * as http from 'node:http';
 import type { StatusDocument } from '../../agent/api/view.ts';
+import { stepOf } from '../../agent/config/steps.ts';
 import type { Status } from '../../agent/node/status.ts';
 import { headline } from '../../agent/node/status.ts';
 
-const LIMIT_MS = 5_000;
+const LIMIT_MS = stepOf('slowest').answerMs;
 const LARGEST = 8 * 2 ** 20;
 
 /** Ask an agent by its socket. @throws Error when it does not answer with a status in time */

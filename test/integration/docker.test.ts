@@ -14,6 +14,7 @@ import { settled } from '../cluster/forming.ts';
 import { assertConfined } from '../cluster/systemd/confined.ts';
 import { liveThrough } from '../cluster/systemd/life.ts';
 import { told } from '../cluster/transcript.ts';
+import { eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { type TestEngine, testEngine } from '../docker/engine.ts';
 import { cli, olderImage, type TestImage, testImage } from '../images.ts';
@@ -109,10 +110,14 @@ describe('the quick cluster under Docker', () => {
     );
     const nodes = await views();
     assert.equal(new Set(nodes.map(({ agent }) => agent.cluster.uuid)).size, 1);
-    for (const { name, agent } of nodes) {
-      assert.equal(agent.state, 'ready', `${name}: ${JSON.stringify(agent)}`);
-      assert.equal(agent.members.filter(({ status }) => status === 'alive').length, NODES, name);
-    }
+    // On a busy machine a voter may be restarting its etcd for slower timers.
+    const areReady = async () => {
+      for (const { name, agent } of await views()) {
+        assert.equal(agent.state, 'ready', `${name}: ${JSON.stringify(agent)}`);
+        assert.equal(agent.members.filter(({ status }) => status === 'alive').length, NODES, name);
+      }
+    };
+    await eventuallyHolds('all are ready', areReady, IN_TIME);
     assert.deepEqual(
       mountsOfMachine(),
       machine,

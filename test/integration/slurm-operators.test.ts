@@ -81,7 +81,7 @@ describe('SLURM for its operators', () => {
       const leaver = nodes().find((machine) => machine !== holder);
       assert.ok(leaver);
       const options = [`--nodelist=${leaver.name}`];
-      const { accepted } = await submit(holder, { prefix: 'last', count: 1, seconds: 10, options });
+      const { accepted } = await submit(holder, { prefix: 'last', count: 1, seconds: 25, options });
       await until('it runs', async () => assert.match(`${await queueOn(holder)}`, /RUNNING/));
       const { stderr } = await leaver.exec(['node-agent', 'leave', '--yes', '--wait', '5m'], {
         timeoutMs: LIMIT_MS,

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { AccountsView } from '../../../agent/accounts/view.ts';
+import type { StatusDocument } from '../../../agent/api/view.ts';
 import { SSH_KEY } from '../../../agent/testing/ssh-key.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';
@@ -24,6 +25,8 @@ test('an account is the same on every node, also on one that was off', async (t)
     assert.ok(one && two && three);
     await eventually('all have the account of their settings', () => know(machines, 'dean'), SOON);
     await three.powerCut();
+    const isLed = ({ consensus }: StatusDocument) => ![undefined, three.name].includes(consensus?.leader);
+    for (const machine of [one, two]) await machine.until('one of the two leads', isLed, 120_000);
     await one.writeFile('/tmp/anna.pub', SSH_KEY);
 
     await one.must(['node-agent', 'user', 'group', 'add', 'students']);
@@ -59,6 +62,8 @@ test('an account is the same on every node, also on one that was off', async (t)
       ...SOON,
       deadlineMs: 180_000,
     });
+    // The order does not wait for a node that gossip still has as failed.
+    await settled(machines);
     await one.must(['node-agent', 'user', 'disable', 'anna'], { timeoutMs: 60_000 });
     for (const machine of machines) {
       assert.match(await machine.readText('/run/userdb/anna.user'), /"locked":true/);

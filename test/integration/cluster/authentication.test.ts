@@ -245,13 +245,13 @@ async function refusalLines(here: Machine, there: Machine): Promise<string[]> {
 async function onlyThese(machines: readonly Machine[]): Promise<void> {
   const names = machines.map(({ name }) => name);
   for (const machine of machines) {
-    const { members = [], state } = await machine.agentStatus();
+    const { members = [] } = await machine.agentStatus();
     assert.deepEqual(
       members.map(({ name }) => name),
       names,
       `members in the eyes of ${machine.name}`,
     );
-    assert.equal(state, 'ready');
+    await machine.until('it is ready', ({ state }) => state === 'ready', 60_000);
   }
 }
 

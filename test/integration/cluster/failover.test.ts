@@ -47,11 +47,12 @@ test('when the leader fails in any way, another node takes over and no write is 
     const second = await holderOf(machines);
     const killedMs = clock.monotonicMs();
     await second.killAgent();
-    const third = await holderOf(machines.filter((machine) => machine !== second));
+    await holderOf(machines.filter((machine) => machine !== second));
     t.diagnostic(`agent killed: role held by another after ${since(killedMs)}`);
     await second.startAgent();
     await settled(machines);
 
+    const third = await holderOf(machines);
     await third.stopAgent();
     const stoppedMs = clock.monotonicMs();
     const fourth = await holderOf(machines.filter((machine) => machine !== third));
@@ -80,7 +81,7 @@ test('voters that leave or are evicted are replaced and stay away; a reset one i
 
     const leaver = await leaderOf(machines);
     const stayers = machines.filter((machine) => machine !== leaver);
-    await leaver.must(['node-agent', 'leave', '--yes'], { timeoutMs: 150_000 });
+    await leaver.must(['node-agent', 'leave', '--yes'], { timeoutMs: 400_000 });
     await settled(stayers, { voters: 3 });
     await leaver.stopAgent();
     await leaver.startAgent();

@@ -12,16 +12,20 @@ import type { Random } from '../../../agent/testing/random.ts';
 import { clock } from '../../../build/host.ts';
 import { chance } from '../../chance.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
+import { holderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import type { NamespaceCluster } from '../../cluster/namespaces/cluster.ts';
 import { allReach } from '../../cluster/pings.ts';
 import { type PortState, portStates } from '../../cluster/ports.ts';
+import { eventuallyHolds } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
 /** Over which the machines are switched on. */
 const SPREAD_MS = 8_000;
 /** Nothing is set, so what the rig switches off runs as well. */
 const AS_INSTALLED = { CLUSTEROS_WORKLOADS_NODE_METRICS_ENABLED: '' };
+/** On a busy machine the voters restart their etcd for slower timers, often just after the cluster has formed. */
+const SOON = { deadlineMs: 120_000, everyMs: 1_000 };
 const SERVICE = '10.42.255.1';
 /** etcd's two, the metrics of agent and machine, the status page, Serf's RPC. */
 const CLOSED = [7373, 7374, 7375, 9100, 80, 7950];
@@ -38,8 +42,9 @@ test('five machines in any order form a cluster with three voters, seven with fi
 
     const names = machines.map(({ name }) => name);
     await allReach(machines, [...names, ...names.map((name) => `${name}.clusteros.internal`)]);
-    for (const [index, machine] of machines.entries()) await looksWell(machine, five[index], names);
-    await servesOverTheMesh(machines, five);
+    for (const [index, machine] of machines.entries())
+      await eventuallyHolds(`${machine.name} looks well`, () => looksWell(machine, five[index], names), SOON);
+    await eventuallyHolds('the mesh serves', () => servesOverTheMesh(machines), SOON);
     await isClosedOnTheLan(cluster, five);
 
     const growMs = clock.monotonicMs();
@@ -103,7 +108,7 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
   assert.equal(serf.filter((line) => / alive /.test(line)).length, names.length, serf.join('\n'));
 }
 
-async function servesOverTheMesh(machines: readonly Machine[], five: readonly StatusDocument[]) {
+async function servesOverTheMesh(machines: readonly Machine[]) {
   const [reader] = machines;
   assert.ok(reader !== undefined);
   for (const { name } of machines) {
@@ -111,7 +116,7 @@ async function servesOverTheMesh(machines: readonly Machine[], five: readonly St
     assert.match(metrics, /^# TYPE clusteros_\w+ gauge$/m);
     assert.match(metrics, /^clusteros_members\{[^}]*alive[^}]*\} 5$/m);
   }
-  const holder = five[0]?.roles?.find(({ role }) => role === 'page')?.holder;
+  const { name: holder } = await holderOf(machines);
   for (const machine of machines) {
     const page = await machine.must(['curl', '-fsS', '-m', '5', `http://${SERVICE}/`]);
     assert.match(page, /^<!doctype html>/);
@@ -127,17 +132,14 @@ async function isClosedOnTheLan(cluster: NamespaceCluster, five: readonly Status
   const meshAddress = five.find(({ name }) => name === leader.name)?.mesh?.address ?? '';
   await onlyTheOpen(other, leader.address);
   await onlyTheOpen(stranger, leader.address);
-  const inside = await portStates(other, meshAddress, [...CLOSED, ...OPEN]);
-  assert.deepEqual(inside, {
-    ...each(OPEN, 'open'),
-    ...each([7373, 7374, 7375, 9100], 'open'),
-    80: 'closed',
-    7950: 'silent',
-  });
+  const inside = { ...each([...OPEN, 7373, 7374, 7375, 9100], 'open'), 80: 'closed', 7950: 'silent' };
+  const isOpen = async () =>
+    assert.deepEqual(await portStates(other, meshAddress, [...CLOSED, ...OPEN]), inside);
+  await eventuallyHolds('a member reaches the ports of the mesh', isOpen, SOON);
   // Linux answers for any of its addresses on any interface.
   await stranger.must(['ip', 'route', 'add', '10.42.0.0/16', 'via', leader.address]);
   await onlyTheOpen(stranger, meshAddress);
-  const holder = cluster.machine(five[0]?.roles?.find(({ role }) => role === 'page')?.holder ?? '');
+  const holder = await holderOf(cluster.machines.filter((machine) => machine !== stranger));
   await stranger.must(['ip', 'route', 'add', SERVICE, 'via', holder.address]);
   await onlyTheOpen(stranger, SERVICE);
   await stranger.powerCut();

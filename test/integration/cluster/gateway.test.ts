@@ -39,7 +39,11 @@ test('the page is reached through every node, also after its holder lost power',
     const cutMs = performance.now();
     const sinceCut = () => `${Math.round(performance.now() - cutMs)} ms`;
     const taken = holderOf([client, other]).then(sinceCut);
-    await eventually('the other door leads to the next holder', () => pageThrough(client, other), SOON);
+    await eventually('the other door leads to the next holder', () => pageThrough(client, other), {
+      ...SOON,
+      // The longest lease is a minute.
+      deadlineMs: 180_000,
+    });
     const answered = sinceCut();
     t.diagnostic(`after the power cut: next holder ${await taken}, page ${answered}`);
   });

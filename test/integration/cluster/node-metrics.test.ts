@@ -65,7 +65,7 @@ test('every node has an exporter on the mesh, even when the agent fails', async 
       SOON,
     );
     await eventually('the others are found', () => found(holder, [holder, other]), SOON);
-    await other.must(['node-agent', 'leave', '--yes'], { timeoutMs: 150_000 });
+    await other.must(['node-agent', 'leave', '--yes'], { timeoutMs: 400_000 });
     assert.equal(await exporterOf(other), undefined);
     await eventually('the one that stays is found', () => found(holder, [holder]), SOON);
   });

@@ -14,7 +14,7 @@ import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { holderOf, leaderOf, leadingHolder, roleIn } from '../../cluster/leadership.ts';
 import type { NamespaceCluster } from '../../cluster/namespaces/cluster.ts';
 import { cutOneWay } from '../../cluster/one-way.ts';
-import { throughout } from '../../cluster/waits.ts';
+import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
 const HEALED_MS = 90_000;
@@ -33,7 +33,8 @@ test('in a partition the minority stops its role before the majority starts it',
     await cluster.partition([minority, majority]);
     await holderOf(majority);
     t.diagnostic(`2 | 3: role held by the majority after ${since(cutMs)}`);
-    assert.ok(majority.includes(await leaderOf(machines, majority[0])));
+    const leads = async () => majority.includes(await leaderOf(machines, majority[0]));
+    await eventually('one of the majority leads', leads, { deadlineMs: HEALED_MS });
     await checker.progress('the majority is written to', 60_000);
     const isLost = await holder.until('it knows that it has lost', lacksQuorum, 60_000);
     assert.notEqual(roleIn(isLost, 'page')?.here, 'holding');

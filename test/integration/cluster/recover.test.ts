@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { etcdctl } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
+import { eventually } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 import { depth } from '../../depth.ts';
 
@@ -26,7 +27,7 @@ for (const [way, words, skip] of [
       const snapshot = `${last.paths.state}/by-hand.db`;
       await last.must(['node-agent', 'token', 'create']);
       await put(last, '/kept', 'yes');
-      await last.must(etcdctl(last, ['snapshot', 'save', snapshot]));
+      await askEtcd(last, 'snapshot', 'save', snapshot);
       await put(last, '/later', 'yes');
 
       await lost.powerCut();
@@ -80,10 +81,16 @@ for (const [way, words, skip] of [
 }
 
 async function put(machine: Machine, key: string, value: string): Promise<void> {
-  await machine.must(etcdctl(machine, ['put', key, value]));
+  await askEtcd(machine, 'put', key, value);
 }
 
 /** Empty when there is none. */
 async function get(machine: Machine, key: string): Promise<string> {
-  return (await machine.must(etcdctl(machine, ['get', '--print-value-only', key]))).trim();
+  return (await askEtcd(machine, 'get', '--print-value-only', key)).trim();
+}
+
+/** The member of the machine, which may be restarting for another key or slower timers. */
+function askEtcd(machine: Machine, ...words: string[]): Promise<string> {
+  const ask = () => machine.must(etcdctl(machine, words));
+  return eventually(`etcd on ${machine.name} answers`, ask, { deadlineMs: 120_000, everyMs: 1_000 });
 }
