@@ -33,6 +33,8 @@ test('slower timers of one voter apply to all, one etcd at a time, without losin
         ),
       );
       t.diagnostic(`slow everywhere after ${((clock.monotonicMs() - startMs) / 1_000).toFixed(0)} s`);
+      const said = await odd.agentStatus();
+      assert.equal(said.timers?.source, 'settings');
       await machines[1]?.until(
         'it is agreed on',
         ({ timers }) => timers?.source === 'cluster' && timers.step === 'slow',
