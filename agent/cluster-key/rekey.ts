@@ -4,6 +4,7 @@ import { type ClusterKey, type NextKey, PHASES, type Phase } from '../identity/k
 import { fingerprint } from '../identity/keys.ts';
 import { KEYS } from '../records/keys.ts';
 import { majorityOf } from './last-voters.ts';
+import { rotationSchema } from './rotation.ts';
 import { openCopy, type RotationEtcd, readRotation, readSealed } from './rotation-records.ts';
 
 /** How a node that was off during a key change gets the new key from those that were not. */
@@ -24,16 +25,10 @@ interface RekeyAnswer {
   readonly sealed: string;
 }
 
-const answerSchema = z.object({
-  rotation: z.string().regex(/^[0-9a-f]{16}$/),
-  number: z.int().min(0).max(1_000_000_000).default(0),
-  phase: z.enum(PHASES),
+const answerSchema = rotationSchema.pick({ number: true, phase: true, newFingerprint: true }).extend({
+  rotation: rotationSchema.shape.id,
   /** Older agents do not say it. */
-  oldFingerprint: z
-    .string()
-    .regex(/^[0-9a-f]{8}$/)
-    .optional(),
-  newFingerprint: z.string().regex(/^[0-9a-f]{8}$/),
+  oldFingerprint: rotationSchema.shape.oldFingerprint.optional(),
   sealed: z.string().max(1024),
 });
 

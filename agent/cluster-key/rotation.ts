@@ -7,6 +7,7 @@ import {
   type RotationMark,
 } from '../identity/key-uses.ts';
 import { nodeId } from '../records/records.ts';
+import { majorityOf } from './last-voters.ts';
 
 /** etcd restarts in these, so one voter at a time. */
 const ROLLING: ReadonlySet<Phase> = new Set(['trust', 'certify', 'drop']);
@@ -94,7 +95,7 @@ export function drive(rotation: Rotation, situation: DriverSituation): DriverSte
   if (!situation.quorum) return wait([], 'the cluster has no quorum');
   // Those that are left behind get the key from a majority of the voters, see `rekey.ts`.
   const unseen = situation.voters.filter((id) => !situation.alive.includes(id));
-  if (unseen.length * 2 >= situation.voters.length)
+  if (situation.voters.length - unseen.length < majorityOf(situation.voters))
     return wait(unseen, 'too few voters gossip and have the new key');
   const missing = situation.alive.filter((id) => !hasReached(situation.acks.get(id), rotation.id, phase));
   if (missing.length === 0) return { step: 'advance', phase: PHASES[PHASES.indexOf(phase) + 1] ?? 'done' };

@@ -16,11 +16,11 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve();
     const end = () => {
-      clearTimeout(timer);
+      cancel();
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    const timer = setTimeout(end, Math.max(0, ms));
+    const cancel = after(ms, end);
     signal?.addEventListener('abort', end, { once: true });
   });
 }

@@ -12,15 +12,19 @@ export const ANSWER_MS = 60_000;
  * @returns what throws AgentError `program.failed` when slurmctld stays silent
  */
 export function insisting(ask: Ask, signal: AbortSignal): Ask {
-  const answers = async () => (await ask('scontrol', 'ping')) !== undefined;
   return async (...argv) => {
     const said = await ask(...argv);
     if (said !== undefined) return said;
-    if (!(await until(answers, ANSWER_MS, signal))) throw noAnswer();
+    if (!(await until(() => isUp(ask), ANSWER_MS, signal))) throw noAnswer();
     const again = await ask(...argv);
-    if (again === undefined && !(await answers())) throw noAnswer();
+    if (again === undefined && !(await isUp(ask))) throw noAnswer();
     return again;
   };
+}
+
+/** Whether slurmctld answers now. */
+export async function isUp(ask: Ask): Promise<boolean> {
+  return (await ask('scontrol', 'ping')) !== undefined;
 }
 
 export function noAnswer(): AgentError {

@@ -5,7 +5,7 @@ import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm, stateFolder as stateFolderOf } from '../commands.ts';
 import type { Ask } from '../departed.ts';
 import type { Ended } from './ended.ts';
-import { ANSWER_MS, insisting, noAnswer } from './insist.ts';
+import { ANSWER_MS, insisting, isUp, noAnswer } from './insist.ts';
 import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';
 import {
@@ -56,7 +56,7 @@ export async function recover(
   const ageMs = takenMs === 0 ? 0 : clock.wallClock().getTime() - takenMs;
   const onNodes = await askForAllJobs(asking, Math.max(0, ageMs) + STATE_AGE_S * 1_000);
   // What follows copes with one that does not answer in time.
-  await until(async () => (await ask('scontrol', 'ping')) !== undefined, ANSWER_MS, signal);
+  await until(() => isUp(ask), ANSWER_MS, signal);
   // Nodes that start as well wait for a report.
   await context.report({ summary: 'the queue is put right after a crash' });
   const shown = await ask('squeue', '--all', '--noheader', `--format=${QUEUE_FORMAT}`);
@@ -95,7 +95,7 @@ export async function recover(
     const lost = await submitAgain(script, numbers, config, signal);
     if (lost === undefined) return;
     // One that has failed meanwhile refuses nothing: its next start continues here.
-    if (lost.now === undefined && (await ask('scontrol', 'ping')) === undefined) throw noAnswer();
+    if (lost.now === undefined && !(await isUp(ask))) throw noAnswer();
     if (lost.now !== undefined) numbers.set(script.job, lost.now);
     await recordLost(stateFolder, lost);
   };
