@@ -1,7 +1,8 @@
 // needs: images, cpu 1, memory 3 GiB
-/** An operator restarts machine after machine, in containers of the image, while jobs come and go. */
+/** An operator restarts machines and daemons, in containers of the image, while jobs come and go. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { type Accepted, drained, eachRanOnce, queueOn, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
@@ -53,5 +54,37 @@ test('each job runs once while all machines and agents restart in turn', {
       for (const machine of machines) await machine.must(['systemctl', 'restart', 'node-agent'], LONG);
     });
     await eachRanOnce(machines, accepted, first);
+  });
+});
+
+test('jobs whose launch is lost when slurmctld restarts in order run once, under their numbers', {
+  skip: depth('launches that slurmctld drops', 3),
+}, async (t) => {
+  const { cluster, end } = await slurmCluster('cosslurmsent', '10.98.0.0/16');
+  t.after(end);
+  await told(t, cluster, async () => {
+    const { machines } = cluster;
+    const holder = await holderOf(machines, 'slurm-controller');
+    const [deaf, other] = machines.filter((machine) => machine !== holder);
+    assert.ok(deaf && other);
+    const accepted: Accepted[] = [];
+    const add = async (prefix: string, seconds: number, ...options: string[]) =>
+      accepted.push(...(await submit(holder, { prefix, count: 1, seconds, options })).accepted);
+    const signal = (name: string) =>
+      deaf.must(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'clusteros-node-slurm']);
+    await add('sent', 40, `--nodelist=${other.name}`);
+    // The real gap lasts some ms. These launches wait in a socket until their slurmctld and their slurmd are gone.
+    await signal('STOP');
+    await add('plain', 1, `--nodelist=${deaf.name}`);
+    await add('task', 1, `--nodelist=${deaf.name}`, '--array=3');
+    await add('after', 1, `--dependency=afterok:${accepted[1]?.job}`);
+    const running = async () => assert.equal(`${await queueOn(holder)}`.match(/RUNNING/g)?.length, 3);
+    // slurmctld itself gives a launch up after 10 s.
+    await eventuallyHolds('three jobs are launched', running, { ...SOON, everyMs: 200 });
+    await holder.must(['scontrol', 'reconfigure'], LONG);
+    await signal('KILL');
+    await eachRanOnce(machines, accepted, holder);
+    const shown = await holder.must(['scontrol', 'show', 'job', `${accepted[1]?.job}`]);
+    assert.match(shown, /JobState=COMPLETED .* Requeue=0 Restarts=1 /s);
   });
 });

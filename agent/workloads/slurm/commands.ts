@@ -24,6 +24,8 @@ interface CommandOptions {
   readonly config?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number;
+  /** Since the epoch, in place of the local time of day. */
+  readonly timesInSeconds?: boolean;
 }
 
 /**
@@ -34,9 +36,12 @@ interface CommandOptions {
  */
 export async function slurm(
   argv: readonly [string, ...string[]],
-  { config, signal, timeoutMs = 30_000 }: CommandOptions = {},
+  { config, signal, timeoutMs = 30_000, timesInSeconds = false }: CommandOptions = {},
 ): Promise<string | undefined> {
-  const environment = config === undefined ? {} : { SLURM_CONF: config };
+  const environment = {
+    ...(config === undefined ? {} : { SLURM_CONF: config }),
+    ...(timesInSeconds ? { SLURM_TIME_FORMAT: '%s' } : {}),
+  };
   const { code, stdout } = await programs.run(argv, {
     environment,
     signal,

@@ -21,6 +21,7 @@ import {
 } from './recovery/scripts.ts';
 import { createStrays } from './recovery/strays.ts';
 import { createSubmitUnlaunched } from './recovery/unlaunched.ts';
+import { requeueUnsent } from './recovery/unsent.ts';
 import { createConfiguration } from './settings/configuration.ts';
 import { memoryPerProcessor, NODES_FORMAT, nodesIn, summaryOf } from './summary.ts';
 
@@ -82,6 +83,7 @@ export function createSlurmController(): Role {
     await submitUnlaunched(context, signal);
     await configuration.follow(context);
     await look(context, signal);
+    await requeueUnsent(context, signal);
     unasked &&= await listLeft(context, stateFolder(context), unasked);
     await keepEndedShort(stateFolder(context), () => context.signal(`role-${CONTROLLER}`, 'SIGUSR2'));
   };

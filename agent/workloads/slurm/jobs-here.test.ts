@@ -59,6 +59,24 @@ test('a short job right after a restart of slurmd is reported as ended', async (
   }
 });
 
+test('a job is unseen only if the node has watched since its launch, and has forgotten no later end', async (t) => {
+  const folder = makeSandbox(t).paths.run;
+  let nowMs = 0;
+  const jobs = createJobsHere(folder, () => nowMs);
+  const unseen = (agoMs: number) => jobs.unseen(['30', '31', '32'].map((job) => [job, agoMs]));
+  await jobs.watch();
+  nowMs = 10_000;
+  assert.deepEqual(await unseen(5_000), [], 'there is no folder to watch');
+  for (const job of ['30', '31']) mkdirSync(path.join(folder, `job000${job}`), { recursive: true });
+  await jobs.watch();
+  nowMs = 20_000;
+  rmdirSync(path.join(folder, 'job00031'));
+  assert.deepEqual(await unseen(5_000), ['32']);
+  assert.deepEqual(await unseen(15_000), []);
+  nowMs = 200_000;
+  assert.deepEqual(await unseen(185_000), []);
+});
+
 /** What a node answers a minute after it first saw a job. @param names of the files in the job's folder */
 async function oldJob(t: TestContext, name: string, names: readonly string[] = []) {
   const folder = makeSandbox(t).paths.run;

@@ -7,13 +7,22 @@ import { NODE_SPOOL } from './config.ts';
 export const JOBS_HERE = 'slurm-jobs';
 /** The same for what a former controller on the node knows. */
 export const COMPLETED_HERE = 'slurm-completed';
+/** Which of some batch jobs have never come to the node. */
+export const UNSEEN_HERE = 'slurm-unseen';
+/** Jobs in one such question. */
+export const MOST_ASKED = 1_000;
+
+const jobNumber = z.string().regex(/^\d{1,10}$/);
+export const jobNumbers = z.array(jobNumber).max(5_000);
+/** Each with the ms since something happened to it. */
+const jobAges = z.array(z.tuple([jobNumber, z.number()])).max(5_000);
 
 /** What a node itself knows of its batch jobs: a failed controller may have been the only one to hear of an exit. */
 export const jobsHere = z.object({
   /** Numbers of jobs whose script runs. */
-  running: z.array(z.string().regex(/^\d{1,10}$/)).max(5_000),
+  running: jobNumbers,
   /** Those whose script has ended within the last minutes, each with the ms since. */
-  ended: z.array(z.tuple([z.string().regex(/^\d{1,10}$/), z.number()])).max(5_000),
+  ended: jobAges,
 });
 export type JobsHere = z.infer<typeof jobsHere>;
 
@@ -28,6 +37,8 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
   /** Name of the folder, and when it was first seen. */
   const present = new Map<string, number>();
   const ends = new Map<string, number>();
+  /** Every job that came later is in one of the two. */
+  let wholeSinceMs = Number.POSITIVE_INFINITY;
 
   const look = async (name: string): Promise<void> => {
     const [, job] = JOB.exec(name) ?? [];
@@ -41,7 +52,11 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
       // Its name alone says that it was there, however short.
       if (!ends.has(job)) ends.set(job, atMs);
     }
-    for (const [old, endMs] of ends) if (atMs - endMs > KEPT_MS || ends.size > MOST) ends.delete(old);
+    for (const [old, endMs] of ends) {
+      if (atMs - endMs <= KEPT_MS && ends.size <= MOST) continue;
+      ends.delete(old);
+      wholeSinceMs = Math.max(wholeSinceMs, endMs);
+    }
   };
   const lookAtAll = async (): Promise<void> => {
     const names = ((await files.list(folder)) ?? []).map(({ name }) => name);
@@ -51,16 +66,29 @@ export function createJobsHere(folder = NODE_SPOOL, nowMs = clock.monotonicMs, l
   const watcher = folderWatch.watchFolders(
     // The watch ends when slurmd sets the mode of its folder: at each start and each SIGHUP (24.11, slurmd.c).
     (changed, name) => void (changed === folder ? look(name) : watch()),
-    () => void lookAtAll(),
+    () => {
+      wholeSinceMs = Math.max(wholeSinceMs, nowMs());
+      void lookAtAll();
+    },
   );
   const watch = async (): Promise<void> => {
     watcher.add(folder);
+    // Only a watch that is there is `old`.
+    const isWatched = watcher.add(folder) === 'old';
+    wholeSinceMs = isWatched ? Math.min(wholeSinceMs, nowMs()) : Number.POSITIVE_INFINITY;
     await lookAtAll();
   };
 
   return {
     /** Begin to look; may be called again. */
     watch,
+    /** @param asked numbers, each with the ms since its launch. What came before the watch may have run. */
+    async unseen(asked: unknown): Promise<readonly string[]> {
+      await lookAtAll();
+      const wholeMs = nowMs() - wholeSinceMs;
+      const seen = new Set([...ends.keys(), ...[...present.keys()].map((name) => JOB.exec(name)?.[1])]);
+      return jobAges.parse(asked).flatMap(([job, agoMs]) => (agoMs < wholeMs && !seen.has(job) ? [job] : []));
+    },
     async answer(): Promise<JobsHere> {
       const scripted = new Set<string>();
       for (const name of [...present.keys()]) {

@@ -10,7 +10,11 @@ import { LEFT_BEHIND } from './recovery/left-behind.ts';
 test('slurmd is queried for its jobs once for each controller, and not while it starts', async (t) => {
   let nowMs = 0;
   const signals: string[] = [];
-  const jobs = { watch: async () => {}, answer: async () => ({ running: [], ended: [] }) };
+  const jobs = {
+    watch: async () => {},
+    unseen: async () => [],
+    answer: async () => ({ running: [], ended: [] }),
+  };
   const node = createSlurmNode(
     () => nowMs,
     jobs,

@@ -12,7 +12,7 @@ import { type Ask, forgetNode } from './departed.ts';
 import { findHardware } from './hardware/find-hardware.ts';
 import { renderGpus } from './hardware/gpus.ts';
 import { type Hardware, hasGrown, NOT_LOOKED_AT, registrationOf } from './hardware/hardware.ts';
-import { COMPLETED_HERE, createJobsHere, JOBS_HERE } from './jobs-here.ts';
+import { COMPLETED_HERE, createJobsHere, JOBS_HERE, UNSEEN_HERE } from './jobs-here.ts';
 import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
 import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
@@ -71,6 +71,7 @@ export function createSlurmNode(
     drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
+      [UNSEEN_HERE]: (_asker, asked) => jobs.unseen(asked),
       [GIVEN_UP]: givenUpHere,
       // From the state that this node had as the holder, whether it takes jobs or not.
       [COMPLETED_HERE]: (_asker, _body, paths) =>

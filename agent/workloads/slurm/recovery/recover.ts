@@ -22,6 +22,7 @@ import { submitAgain, submittedAgain } from './resubmit.ts';
 import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts';
 import type { Strays } from './strays.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
+import { requeueUnsent } from './unsent.ts';
 
 /** The time for the nodes to report their jobs; one that is off does not delay the others any longer. */
 const NODES_MS = 30_000;
@@ -90,6 +91,8 @@ export async function recover(
       again: () => insist('scontrol', 'release', name).then(() => close(name)),
     });
   }
+  // Before the nodes report. If it fails here, the next look does it.
+  await requeueUnsent(context, signal).catch((error) => expected(error, 'program.'));
   const numbers = new Map(before.flatMap(({ was, now }) => (now === undefined ? [] : [[was, now]])));
   const submit = async (script: LostScript): Promise<void> => {
     const lost = await submitAgain(script, numbers, config, signal);

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RoleContext } from '../../workload.ts';
+import { requeueUnsent } from './unsent.ts';
+
+const [BOOT_S, NOW_S] = [1_000, 1_003];
+
+/**
+ * The commands that change the queue.
+ *
+ * @param lines of squeue
+ * @param unseen what node2 answers, one question after the other
+ */
+async function changes(lines: readonly string[], ...unseen: readonly unknown[]): Promise<readonly string[]> {
+  const sent: string[] = [];
+  const answers = [...unseen];
+  const context = {
+    view: { get: (name: string) => (name === 'cards' ? [{ card: { id: 'B', name: 'node2' } }] : undefined) },
+    ask: async (_kind: string, ids: readonly string[]) => (ids.join() === 'B' ? [answers.shift()] : []),
+  } as unknown as RoleContext;
+  const ask = async (...argv: readonly string[]) => {
+    if (argv[0] === 'squeue') return `${lines.join('\n')}\n`;
+    if (argv[1] === 'show') return `BOOT_TIME               = ${BOOT_S}\n`;
+    sent.push(argv.slice(1).join(' '));
+    return '';
+  };
+  const time = { pause: async () => {}, wallClock: () => new Date(NOW_S * 1_000) };
+  await requeueUnsent(context, new AbortController().signal, ask, time);
+  return sent;
+}
+
+const PLAIN = '12|12|993|node2|0|1|N/A|';
+
+test('a job that its node has never seen is requeued, and keeps its own rule for requeues', async () => {
+  assert.deepEqual(await changes([PLAIN, '13|13|993|node2|0|1|N/A|'], ['12'], ['12']), [
+    'update jobid=12 requeue=1',
+    'requeue incomplete 12',
+    'update jobid=12 requeue=0',
+  ]);
+});
+
+test('of an array only the task is requeued, although it has the number of the array', async () => {
+  assert.deepEqual(await changes(['15|15_9|993|node2|1|1|N/A|'], ['15'], ['15']), [
+    'requeue incomplete 15_9',
+  ]);
+});
+
+test('a launch that is only slow, or whose node does not answer, is left alone', async () => {
+  assert.deepEqual(await changes([PLAIN], ['12'], []), []);
+  assert.deepEqual(await changes([PLAIN], ['12'], undefined), []);
+});
+
+test('a node can have only its own batch jobs requeued, and none that this controller has launched', async () => {
+  const others = [
+    '20|20|993|node3|0|1|N/A|',
+    '21|21|993|node2|0|0|N/A|',
+    '22|21+1|993|node2|0|1|1|',
+    '23|23|1001|node2|0|1|N/A|',
+    '24|24|600|node2|0|1|N/A|',
+  ];
+  const all = ['20', '21', '22', '23', '24'];
+  assert.deepEqual(await changes([PLAIN, ...others], all, all), []);
+});
