@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { KEYS } from '../records/keys.ts';
 import { registryOf } from '../registry/reduce.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
@@ -46,6 +46,15 @@ test('a role has moved when the other node holds it, and the request is removed'
   );
   assert.deepEqual(await move(), { done: 'n2 holds the role page' });
   assert.ok(await isGone());
+});
+
+test('a move outlasts a restart of etcd, but not an etcd that stays away', async () => {
+  const unavailable = Object.assign(new Error('no answer'), { code: 'etcd.unavailable' });
+  const fails = (times: number) => async (etcd: ReturnType<typeof createMemoryEtcd>) =>
+    mock.method(etcd, 'range', () => Promise.reject(unavailable), { times });
+  const restarts = await station(fails(1), (etcd) => etcd.put(KEYS.role('page'), heldBy(THERE)));
+  assert.deepEqual(await restarts.move(), { done: 'n2 holds the role page' });
+  await assert.rejects((await station(fails(1_000))).move(), unavailable);
 });
 
 test('a node that cannot run the role says why, and nothing changes', async () => {

@@ -47,13 +47,15 @@ export async function moveRole(
   try {
     const startMs = clock.monotonicMs();
     for (;;) {
-      const holder = await holderOf(etcd, role);
+      const isLate = clock.monotonicMs() - startMs > LIMIT_MS;
+      // etcd may restart meanwhile, for slower timers or another key; the move goes on without us.
+      const seen = await look(etcd, role).catch((error) => expected(error, ...(isLate ? [] : ['etcd.'])));
+      const { holder, move } = seen ?? {};
       if (holder?.id === node) return { done: `${name} holds the role ${role}` };
-      const move = await moveOf(etcd, role);
       const isReady = move?.answer === 'ready';
       if (move?.answer !== undefined && move.answer !== 'ready') throw refused(role, name, move.answer);
       if (isReady && holder !== undefined && isLater(holder.fence, move)) throw missed(role, name, holder.id);
-      if (clock.monotonicMs() - startMs > LIMIT_MS) throw notMoved(role, name, isReady);
+      if (isLate) throw notMoved(role, name, isReady);
       await clock.pause(LOOK_MS);
     }
   } finally {
@@ -71,6 +73,10 @@ async function refuseAnother(etcd: MoveDeps['etcd'], key: string, role: string):
   if (move !== undefined) throw moving(role, move.to);
   const same = { key, target: 'mod', value: found.modRevision } as const;
   await etcd.txn({ compare: [same], success: [{ kind: 'delete', key }] });
+}
+
+async function look(etcd: Pick<EtcdClient, 'range'>, role: string) {
+  return { holder: await holderOf(etcd, role), move: await moveOf(etcd, role) };
 }
 
 async function moveOf(etcd: Pick<EtcdClient, 'range'>, role: string): Promise<Move | undefined> {
