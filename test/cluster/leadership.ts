@@ -98,3 +98,9 @@ async function byId<M extends Machine>(
 async function statusOf(machine: Machine): Promise<StatusDocument | undefined> {
   return machine.on ? machine.agentStatus().catch(() => undefined) : undefined;
 }
+
+/** The member of the machine, which may be restarting for another key or slower timers. @param words may be repeated */
+export function askEtcd(machine: Machine, ...words: string[]): Promise<string> {
+  const ask = () => machine.must(etcdctl(machine, words));
+  return eventually(`etcd on ${machine.name} answers`, ask, { deadlineMs: 120_000, everyMs: 500 });
+}

@@ -10,15 +10,7 @@ import type { Machine } from '../../qemu/machine.ts';
 import { chance } from '../chance.ts';
 import { depth, howMany } from '../depth.ts';
 import { cli, type TestImage, testImage } from '../images.ts';
-import {
-  agentStatus,
-  bootedMachine,
-  CONSOLE_MS,
-  fileOf,
-  makeNode,
-  readyStatus,
-  writtenStatus,
-} from '../nodes.ts';
+import { agentStatus, bootedMachine, CONSOLE_MS, fileOf, makeNode, readyStatus } from '../nodes.ts';
 
 const CUTS = howMany(1, 5, 'power cuts at five moments of a first boot', 4);
 const [EARLIEST_MS, SPAN_MS] = [8_000, 42_000];
@@ -60,7 +52,7 @@ describe('the first boot', () => {
       }
       await machine.start();
       await waitUntilBooted(machine);
-      const { id } = await writtenStatus(machine);
+      const { id } = await readyStatus(machine);
       const seen = [...machine.console.since(0).matchAll(ID)].map((match) => match[1]);
       t.diagnostic(`the console showed an id ${seen.length} times`);
       assert.deepEqual([...new Set([...seen, id])], [id]);

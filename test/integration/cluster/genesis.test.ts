@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import type { StatusDocument } from '../../../agent/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
-import { etcdctl } from '../../cluster/leadership.ts';
+import { askEtcd } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import type { HostMachine } from '../../cluster/namespaces/machine.ts';
 import { step } from '../../cluster/step.ts';
@@ -107,7 +107,7 @@ test('two clusters without an expected size merge unless both hold data', async 
       const [first, second] = await begunAlone(both);
       const isFirst = (first.id ?? '') > (second.id ?? '');
       const [holder, held] = isFirst ? [one, first] : [two, second];
-      await holder.must(etcdctl(holder, ['put', '/user/of', holder.name]));
+      await askEtcd(holder, 'put', '/user/of', holder.name);
       await cluster.heal();
       const [after] = await settled(both);
       assert.equal(after?.cluster.uuid, held.cluster.uuid);
@@ -118,7 +118,7 @@ test('two clusters without an expected size merge unless both hold data', async 
       for (const machine of both) await empty(machine);
       await cluster.partition([[one], [two]]);
       const [first] = await begunAlone(both);
-      for (const machine of both) await machine.must(etcdctl(machine, ['put', '/user/of', machine.name]));
+      for (const machine of both) await askEtcd(machine, 'put', '/user/of', machine.name);
       await cluster.heal();
       const told = ({ conditions }: StatusDocument) =>
         conditions.some(({ code }) => code === 'consensus.two-clusters');
@@ -225,10 +225,8 @@ async function nobodyHasBegun(machines: readonly Machine[]): Promise<boolean> {
   return true;
 }
 
-/** etcd may be started again at any moment, when the timers change. */
 function dataOf(machine: Machine): Promise<string> {
-  const get = etcdctl(machine, ['get', '--print-value-only', '/user/of']);
-  return eventually(`${machine.name} reads`, () => machine.must(get), { deadlineMs: WAIT_MS });
+  return askEtcd(machine, 'get', '--print-value-only', '/user/of');
 }
 
 function seconds(sinceMs: number): string {

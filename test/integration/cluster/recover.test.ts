@@ -6,9 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
-import { etcdctl } from '../../cluster/leadership.ts';
+import { askEtcd } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
-import { eventually } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 import { depth } from '../../depth.ts';
 
@@ -87,10 +86,4 @@ async function put(machine: Machine, key: string, value: string): Promise<void> 
 /** Empty when there is none. */
 async function get(machine: Machine, key: string): Promise<string> {
   return (await askEtcd(machine, 'get', '--print-value-only', key)).trim();
-}
-
-/** The member of the machine, which may be restarting for another key or slower timers. */
-function askEtcd(machine: Machine, ...words: string[]): Promise<string> {
-  const ask = () => machine.must(etcdctl(machine, words));
-  return eventually(`etcd on ${machine.name} answers`, ask, { deadlineMs: 120_000, everyMs: 1_000 });
 }
