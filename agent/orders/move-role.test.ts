@@ -49,12 +49,12 @@ test('a role has moved when the other node holds it, and the request is removed'
 });
 
 test('a move outlasts a restart of etcd, but not an etcd that stays away', async () => {
-  const unavailable = Object.assign(new Error('no answer'), { code: 'etcd.unavailable' });
+  const unreachable = Object.assign(new Error('no answer'), { code: 'etcd.unreachable' });
   const fails = (times: number) => async (etcd: ReturnType<typeof createMemoryEtcd>) =>
-    mock.method(etcd, 'range', () => Promise.reject(unavailable), { times });
+    mock.method(etcd, 'range', () => Promise.reject(unreachable), { times });
   const restarts = await station(fails(1), (etcd) => etcd.put(KEYS.role('page'), heldBy(THERE)));
   assert.deepEqual(await restarts.move(), { done: 'n2 holds the role page' });
-  await assert.rejects((await station(fails(1_000))).move(), unavailable);
+  await assert.rejects((await station(fails(1_000))).move(), unreachable);
 });
 
 test('a node that cannot run the role says why, and nothing changes', async () => {

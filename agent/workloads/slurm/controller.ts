@@ -80,10 +80,11 @@ export function createSlurmController(): Role {
   };
 
   const lookAll = async (context: RoleContext, signal: AbortSignal): Promise<void> => {
+    // First: after a move there are 20 s for it.
+    await requeueUnsent(context, signal, { triedAtMs: configuration.triedAtMs() });
     await submitUnlaunched(context, signal);
     await configuration.follow(context);
     await look(context, signal);
-    await requeueUnsent(context, signal);
     unasked &&= await listLeft(context, stateFolder(context), unasked);
     await keepEndedShort(stateFolder(context), () => context.signal(`role-${CONTROLLER}`, 'SIGUSR2'));
   };

@@ -9,8 +9,6 @@ export const JOBS_HERE = 'slurm-jobs';
 export const COMPLETED_HERE = 'slurm-completed';
 /** Which of some batch jobs have never come to the node. */
 export const UNSEEN_HERE = 'slurm-unseen';
-/** Jobs in one such question. */
-export const MOST_ASKED = 1_000;
 
 const jobNumber = z.string().regex(/^\d{1,10}$/);
 export const jobNumbers = z.array(jobNumber).max(5_000);

@@ -3,6 +3,7 @@ import { sharesHomes } from '../../config/home.ts';
 import type { Port } from '../../config/ports.ts';
 import { ownCardOf } from '../../discovery/own-card.ts';
 import type { FoundCondition } from '../../engine/controller.ts';
+import { expected } from '../../errors.ts';
 import { clock, files } from '../../host.ts';
 import { serviceAddress } from '../../mesh/address.ts';
 import type { NodeContext, NodeUnit, NodeWorkload, Obstacle } from '../workload.ts';
@@ -27,6 +28,9 @@ const SETTLED_MS = 25_000;
 const LOOK_MS = 15_000;
 /** It reports itself when it starts, and starts again in place for each report. */
 const REPORTS_APART_MS = 30_000;
+
+/** Less than the node that asks us waits. */
+const SLURMD_MS = 2_000;
 
 const NODE_PORTS: readonly Port[] = [
   { port: PORTS.node, protocol: 'tcp', audience: 'mesh', summary: 'jobs (slurmd)' },
@@ -71,7 +75,8 @@ export function createSlurmNode(
     drain: drainNode,
     answers: {
       [JOBS_HERE]: jobs.answer,
-      [UNSEEN_HERE]: (_asker, asked) => jobs.unseen(asked),
+      // A launch may still wait in the socket of a slurmd that has stalled.
+      [UNSEEN_HERE]: async (_asker, asked) => ((await slurmdAnswers()) ? jobs.unseen(asked) : []),
       [GIVEN_UP]: givenUpHere,
       // From the state that this node had as the holder, whether it takes jobs or not.
       [COMPLETED_HERE]: (_asker, _body, paths) =>
@@ -180,6 +185,11 @@ async function hasStrays(running: readonly string[], signal: AbortSignal): Promi
   const shown = await slurm(['squeue', '--all', '--noheader', states, '--format=%A'], { signal });
   const expected = new Set(shown?.split('\n').map((job) => job.trim()));
   return running.some((job) => !expected.has(job));
+}
+
+async function slurmdAnswers(): Promise<boolean> {
+  const asked = slurm(['scontrol', 'show', 'slurmd'], { timeoutMs: SLURMD_MS });
+  return /^Slurmd PID/m.test((await asked.catch((error) => expected(error, 'program.'))) ?? '');
 }
 
 function holderOf({ view }: NodeContext) {

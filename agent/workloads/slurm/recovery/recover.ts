@@ -91,7 +91,7 @@ export async function recover(
       again: () => insist('scontrol', 'release', name).then(() => close(name)),
     });
   }
-  // Before the nodes report. If it fails here, the next look does it.
+  // Now: when the nodes report, SLURM gives these jobs up.
   await requeueUnsent(context, signal).catch((error) => expected(error, 'program.'));
   const numbers = new Map(before.flatMap(({ was, now }) => (now === undefined ? [] : [[was, now]])));
   const submit = async (script: LostScript): Promise<void> => {

@@ -4,6 +4,10 @@ import type { RoleContext } from '../../workload.ts';
 import { requeueUnsent } from './unsent.ts';
 
 const [BOOT_S, NOW_S] = [1_000, 1_003];
+const VIEW: Readonly<Record<string, unknown>> = {
+  cards: [{ card: { id: 'B', name: 'node2' } }],
+  gossip: { members: [{ id: 'B', status: 'alive' }] },
+};
 
 /**
  * The commands that change the queue.
@@ -11,11 +15,16 @@ const [BOOT_S, NOW_S] = [1_000, 1_003];
  * @param lines of squeue
  * @param unseen what node2 answers, one question after the other
  */
-async function changes(lines: readonly string[], ...unseen: readonly unknown[]): Promise<readonly string[]> {
+async function changes(
+  lines: readonly string[],
+  unseen: readonly unknown[],
+  triedAtMs = 0,
+): Promise<readonly string[]> {
   const sent: string[] = [];
   const answers = [...unseen];
   const context = {
-    view: { get: (name: string) => (name === 'cards' ? [{ card: { id: 'B', name: 'node2' } }] : undefined) },
+    paths: { run: '/run' },
+    view: { get: (name: string) => VIEW[name] },
     ask: async (_kind: string, ids: readonly string[]) => (ids.join() === 'B' ? [answers.shift()] : []),
   } as unknown as RoleContext;
   const ask = async (...argv: readonly string[]) => {
@@ -25,14 +34,14 @@ async function changes(lines: readonly string[], ...unseen: readonly unknown[]):
     return '';
   };
   const time = { pause: async () => {}, wallClock: () => new Date(NOW_S * 1_000) };
-  await requeueUnsent(context, new AbortController().signal, ask, time);
+  await requeueUnsent(context, new AbortController().signal, { ask, time, triedAtMs });
   return sent;
 }
 
 const PLAIN = '12|12|993|node2|0|1|N/A|';
 
 test('a job that its node has never seen is requeued, and keeps its own rule for requeues', async () => {
-  assert.deepEqual(await changes([PLAIN, '13|13|993|node2|0|1|N/A|'], ['12'], ['12']), [
+  assert.deepEqual(await changes([PLAIN, '13|13|993|node2|0|1|N/A|'], [['12'], ['12']]), [
     'update jobid=12 requeue=1',
     'requeue incomplete 12',
     'update jobid=12 requeue=0',
@@ -40,14 +49,14 @@ test('a job that its node has never seen is requeued, and keeps its own rule for
 });
 
 test('of an array only the task is requeued, although it has the number of the array', async () => {
-  assert.deepEqual(await changes(['15|15_9|993|node2|1|1|N/A|'], ['15'], ['15']), [
+  assert.deepEqual(await changes(['15|15_9|993|node2|1|1|N/A|'], [['15'], ['15']]), [
     'requeue incomplete 15_9',
   ]);
 });
 
 test('a launch that is only slow, or whose node does not answer, is left alone', async () => {
-  assert.deepEqual(await changes([PLAIN], ['12'], []), []);
-  assert.deepEqual(await changes([PLAIN], ['12'], undefined), []);
+  assert.deepEqual(await changes([PLAIN], [['12'], []]), []);
+  assert.deepEqual(await changes([PLAIN], [['12']]), []);
 });
 
 test('a node can have only its own batch jobs requeued, and none that this controller has launched', async () => {
@@ -59,5 +68,15 @@ test('a node can have only its own batch jobs requeued, and none that this contr
     '24|24|600|node2|0|1|N/A|',
   ];
   const all = ['20', '21', '22', '23', '24'];
-  assert.deepEqual(await changes([PLAIN, ...others], all, all), []);
+  assert.deepEqual(await changes([PLAIN, ...others], [all, all]), []);
+});
+
+test('a launch that slurmctld dropped to try settings that it then refused is requeued', async () => {
+  assert.deepEqual(await changes(['23|23|1001|node2|1|1|N/A|'], [['23'], ['23']], 1_002_000), [
+    'requeue incomplete 23',
+  ]);
+});
+
+test('a node that misses one question gets it again', async () => {
+  assert.equal((await changes([PLAIN], [undefined, ['12'], ['12']])).length, 3);
 });

@@ -1,5 +1,5 @@
 /**
- * slurmctld drops the messages that it has not sent yet when it stops or takes a new configuration, also in order (24.11:
+ * slurmctld drops the messages that it has not sent yet when it stops or tries a new configuration, also in order (24.11:
  * `agent` in agent.c). A batch job whose launch is among them holds its processors until its node reports, for up to half
  * an hour, and then ends as `NODE_FAIL`. So it goes back into the queue, under its number.
  */
@@ -8,7 +8,9 @@ import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm } from '../commands.ts';
 import type { Ask } from '../departed.ts';
-import { jobNumbers, MOST_ASKED, UNSEEN_HERE } from '../jobs-here.ts';
+import { jobNumbers, UNSEEN_HERE } from '../jobs-here.ts';
+import { insisting } from './insist.ts';
+import { askPatiently } from './nodes.ts';
 
 /** `squeue --Format` for {@link launchesIn}. */
 const FORMAT = ['JobID', 'JobArrayID', 'StartTime', 'BatchHost', 'Requeue', 'BatchFlag', 'HetJobOffset']
@@ -33,44 +35,60 @@ interface Launch {
 
 type Context = Pick<RoleContext, 'ask' | 'view' | 'paths'>;
 
+interface Options {
+  /** When slurmctld last tried new settings, in ms since the epoch: if it refuses them, its `BOOT_TIME` stays. */
+  readonly triedAtMs?: number;
+  /** Gives times in seconds since the epoch. */
+  readonly ask?: Ask;
+  readonly time?: Pick<typeof clock, 'pause' | 'wallClock'>;
+}
+
 /**
  * Call it again and again; it costs one `squeue` while no job is young.
  *
- * @throws AgentError `program.timeout`
+ * @throws AgentError `program.timeout`, `program.failed`
  */
 export async function requeueUnsent(
   context: Context,
   signal: AbortSignal,
-  ask: Ask = (...argv) => slurm(argv, { config: configFile(context.paths), signal, timesInSeconds: true }),
-  time: Pick<typeof clock, 'pause' | 'wallClock'> = clock,
+  options: Options = {},
 ): Promise<void> {
-  const look = () => unsent(context, ask, () => time.wallClock().getTime());
+  const how = { config: configFile(context.paths), signal, timesInSeconds: true };
+  const { triedAtMs = 0, ask = (...argv) => slurm(argv, how), time = clock } = options;
+  const look = () => unsent(context, { triedAtMs, ask, time });
   const first = new Set((await look()).map(({ job }) => job));
   if (first.size === 0) return;
   await time.pause(SLOW_MS, signal);
   if (signal.aborted) return;
+  const insist = insisting(ask, signal);
   for (const { name, mayRequeue } of (await look()).filter(({ job }) => first.has(job))) {
-    if (!mayRequeue) await ask('scontrol', 'update', `jobid=${name}`, 'requeue=1');
-    // `incomplete`: not if it has ended meanwhile.
-    await ask('scontrol', 'requeue', 'incomplete', name);
-    if (!mayRequeue) await ask('scontrol', 'update', `jobid=${name}`, 'requeue=0');
+    try {
+      if (!mayRequeue) await insist('scontrol', 'update', `jobid=${name}`, 'requeue=1');
+      // `incomplete`: not if it has ended meanwhile.
+      await insist('scontrol', 'requeue', 'incomplete', name);
+    } finally {
+      if (!mayRequeue) await insist('scontrol', 'update', `jobid=${name}`, 'requeue=0');
+    }
   }
 }
 
-/** Launches of an earlier slurmctld that their node has certainly not seen. This one answers for its own. */
-async function unsent(context: Context, ask: Ask, wallMs: () => number): Promise<readonly Launch[]> {
+/** Launches from before the last stop of slurmctld that their node has certainly not seen. Later ones are SLURM's matter. */
+async function unsent(
+  context: Context,
+  { triedAtMs, ask, time }: Required<Options>,
+): Promise<readonly Launch[]> {
+  const ageOf = ({ atMs }: Launch) => time.wallClock().getTime() - atMs;
   const shown = await ask('squeue', '--all', '--noheader', '--states=RUNNING', `--Format=${FORMAT}`);
-  const young = launchesIn(shown ?? '').filter(({ atMs }) => wallMs() - atMs < YOUNG_MS);
+  const young = launchesIn(shown ?? '').filter((it) => ageOf(it) < YOUNG_MS);
   if (young.length === 0) return [];
-  const [, bootS] = /^BOOT_TIME\s*=\s*(\d+)$/m.exec((await ask('scontrol', 'show', 'config')) ?? '') ?? [];
-  // The newest first: a lost launch is among the last.
-  const earlier = young.filter(({ atMs }) => atMs <= Number(bootS) * 1_000).sort((a, b) => b.atMs - a.atMs);
+  const [, bootS = 0] =
+    /^BOOT_TIME\s*=\s*(\d+)$/m.exec((await ask('scontrol', 'show', 'config')) ?? '') ?? [];
+  const stopMs = Math.max(Number(bootS) * 1_000, triedAtMs);
   const unseen = allCardsOf(context.view).map(async ({ id, name }) => {
-    const its = earlier.filter(({ node }) => node === name).slice(0, MOST_ASKED);
+    const its = young.filter(({ node, atMs }) => node === name && atMs <= stopMs);
     if (its.length === 0) return [];
-    const ages = its.map(({ job, atMs }) => [job, wallMs() - atMs]);
-    const [answer] = await context.ask(UNSEEN_HERE, [id], ages);
-    const jobs = jobNumbers.safeParse(answer).data ?? [];
+    const ages = its.map((it) => [it.job, ageOf(it)]);
+    const jobs = jobNumbers.safeParse(await askPatiently(context, id, UNSEEN_HERE, ages)).data ?? [];
     return its.filter(({ job }) => jobs.includes(job));
   });
   return (await Promise.all(unseen)).flat();

@@ -1,7 +1,7 @@
 import * as path from 'node:path';
 import type { FoundCondition } from '../../../engine/controller.ts';
 import { isExpected } from '../../../errors.ts';
-import { files, network } from '../../../host.ts';
+import { clock, files, network } from '../../../host.ts';
 import { readRecord } from '../../../own-record.ts';
 import type { RoleContext } from '../../workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
@@ -44,6 +44,8 @@ interface Configuration {
   /** Memory of a job that asks for none, in MiB for each processor; in force with the next change. */
   setMemory(perProcessor: number): void;
   conditions(): readonly FoundCondition[];
+  /** When slurmctld was last given settings to try, in ms since the epoch; 0 for never. */
+  triedAtMs(): number;
 }
 
 export function createConfiguration(stateFolder: (context: RoleContext) => string): Configuration {
@@ -55,6 +57,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
   let memory: number | undefined;
   let labelled = '';
   let adoptsLogins = false;
+  let triedAtMs = 0;
 
   const fileOf = (context: RoleContext) => path.join(stateFolder(context), TAKEN);
   const render = (context: RoleContext, additions: Additions) =>
@@ -116,6 +119,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
         // What slurmctld has is in force; the next look tries again.
         if (!isExpected(error, 'slurm.not-reconfigured', 'program.timeout')) throw error;
       }
+      triedAtMs = clock.wallClock().getTime();
     },
     async followLabels(context, seen) {
       if (seen === labelled) return;
@@ -129,6 +133,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       memory = perProcessor;
     },
     conditions: () => refused.map(conditionOf),
+    triedAtMs: () => triedAtMs,
   };
 }
 
