@@ -31,7 +31,7 @@ interface Fencing {
 const PROGRAM = path.join(import.meta.dirname, 'fencing-program.ts');
 const LONGEST_MS = 3 * 3_600_000;
 /** The page's, with the usual range of the mesh. */
-const SERVICE_ADDRESS = '10.42.255.1';
+export const SERVICE_ADDRESS = '10.42.255.1';
 
 /** The machines must be on. Settles when all are watched. */
 export async function watchFencing(machines: readonly Machine[]): Promise<Fencing> {

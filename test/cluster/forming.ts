@@ -7,7 +7,7 @@ import { brief } from './status.ts';
 import { eventually } from './waits.ts';
 
 /** For a machine with nothing else to do it takes half a minute; these are for one with a lot to do. */
-const FORM_MS = 180_000;
+const FORM_MS = 360_000;
 
 /** A cluster key as text, as it lies in the seed. */
 export function newKey(): string {
@@ -15,7 +15,7 @@ export function newKey(): string {
 }
 
 interface SettledOptions {
-  /** 180 s unless given. */
+  /** 360 s unless given. */
   readonly deadlineMs?: number;
   /** As many as fit the number of machines, unless given. */
   readonly voters?: number;

@@ -80,7 +80,10 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
   assert.match(status, /^quorum +yes, voters 3 of 3 answering, leader n\d$/m);
   assert.match(status, /^place +(client|voter), database \d+ KiB of \d+ MiB$/m);
   assert.match(status, /^mesh +10\.42\.\S+, up, by \S+, 4 of 4 peers with a handshake$/m);
-  assert.match(status, new RegExp(`^page +n\\d +${SERVICE.replaceAll('.', '\\.')} +\\d+ s +\\w+$`, 'm'));
+  assert.match(
+    status,
+    new RegExp(`^page +n\\d +${SERVICE.replaceAll('.', '\\.')} +\\d+ (s|min) +\\w+$`, 'm'),
+  );
   assert.ok(
     status.split('\n').every((line) => line.length <= 110),
     `lines fit a terminal:\n${status}`,

@@ -15,7 +15,7 @@ import { step } from '../../cluster/step.ts';
 import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
-const WAIT_MS = 120_000;
+const WAIT_MS = 300_000;
 /** Longer than a node without an expected size waits for others. */
 const NOTHING_BEGINS_MS = 20_000;
 

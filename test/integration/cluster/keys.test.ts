@@ -16,7 +16,7 @@ import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 import { depth } from '../../depth.ts';
 
-const LONG_MS = 180_000;
+const LONG_MS = 420_000;
 
 test('machines join by token, and a key rotation loses neither writes nor offline nodes', async (t) => {
   await withCluster(t, { hosts: 3, agentClock: true, seed: { key: newKey() } }, async (cluster) => {

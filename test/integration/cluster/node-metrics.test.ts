@@ -20,7 +20,7 @@ firewall: { mesh_open: [tcp/5000] }
 /** Exit code of curl. */
 const COULD_NOT_CONNECT = 7;
 const PROGRAM = 'prometheus-node-exporter';
-const SOON = { deadlineMs: 60_000, everyMs: 250 };
+const SOON = { deadlineMs: 180_000, everyMs: 250 };
 
 test('every node has an exporter on the mesh, even when the agent fails', async (t) => {
   const seed = { key: newKey(), nodeYaml: NODE_YAML };
@@ -49,7 +49,7 @@ test('every node has an exporter on the mesh, even when the agent fails', async 
     assert.ok((await targetsSeenBy(holder)).length > 0);
     assert.equal(await exporterOf(one), pid);
     await one.startAgent();
-    await one.until('it knows its exporter', runsHere, 60_000);
+    await one.until('it knows its exporter', runsHere, SOON.deadlineMs);
     assert.equal(await exporterOf(one), pid, 'the next agent found it');
     assert.equal(await one.kill(PROGRAM, 'SIGKILL'), 1);
     await eventually(

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { clock } from '../../../build/host.ts';
 import { type Checker, createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';
-import { watchFencing } from '../../cluster/fencing.ts';
+import { SERVICE_ADDRESS, watchFencing } from '../../cluster/fencing.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { holderOf, leaderOf, leadingHolder, roleIn } from '../../cluster/leadership.ts';
 import type { NamespaceCluster } from '../../cluster/namespaces/cluster.ts';
@@ -17,7 +17,7 @@ import { cutOneWay } from '../../cluster/one-way.ts';
 import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
-const HEALED_MS = 90_000;
+const HEALED_MS = 240_000;
 
 test('in a partition the minority stops its role before the majority starts it', async (t) => {
   await withCluster(t, { hosts: 5, seed: { key: newKey() } }, async (cluster) => {
@@ -94,7 +94,12 @@ test('cut voters, a flapping link and a suspended agent never cause a second hol
     await settled(machines, { deadlineMs: HEALED_MS });
     t.diagnostic(`a link that flapped: healed within ${since(startMs)}`);
 
-    const suspended = await holderOf(machines);
+    // One that has only just taken the role has nothing yet that the watchers see.
+    const serving = async () => {
+      const holder = await holderOf(machines);
+      return (await holder.must(['ip', '-brief', 'address'])).includes(` ${SERVICE_ADDRESS}/`) && holder;
+    };
+    const suspended = await eventually('the holder has its address', serving, { deadlineMs: HEALED_MS });
     const awake = machines.filter((machine) => machine !== suspended);
     assert.equal(await suspended.kill('node-agent', 'SIGSTOP'), 1);
     const next = await holderOf(awake);

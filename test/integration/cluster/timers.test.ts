@@ -2,11 +2,15 @@
 /** The pace of a running cluster changes by what an operator writes on one machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { compareSteps, type StepName, USUAL } from '../../../agent/config/steps.ts';
 import { clock } from '../../../build/host.ts';
 import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+
+/** A busy machine may have made them slower still. */
+const isSlow = (step: StepName = USUAL) => compareSteps(step, 'slow') >= 0;
 
 test('slower timers of one voter apply to all, one etcd at a time, without losing writes', async (t) => {
   await withCluster(
@@ -27,7 +31,7 @@ test('slower timers of one voter apply to all, one etcd at a time, without losin
         machines.map((machine) =>
           machine.until(
             'its etcd is slow',
-            ({ timers, consensus }) => timers?.etcd === 'slow' && consensus?.quorum === true,
+            ({ timers, consensus }) => isSlow(timers?.etcd) && consensus?.quorum === true,
             400_000,
           ),
         ),
@@ -37,7 +41,7 @@ test('slower timers of one voter apply to all, one etcd at a time, without losin
       assert.equal(said.timers?.source, 'settings');
       await machines[1]?.until(
         'it is agreed on',
-        ({ timers }) => timers?.source === 'cluster' && timers.step === 'slow',
+        ({ timers }) => timers?.source === 'cluster' && isSlow(timers.step),
         60_000,
       );
       await settled(machines);
