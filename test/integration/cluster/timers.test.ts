@@ -2,7 +2,7 @@
 /** The pace of a running cluster changes by what an operator writes on one machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareSteps, type StepName, USUAL } from '../../../agent/config/steps.ts';
+import { compareSteps, USUAL } from '../../../agent/config/steps.ts';
 import { clock } from '../../../build/host.ts';
 import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';
@@ -10,7 +10,7 @@ import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 
 /** A busy machine may have made them slower still. */
-const isSlow = (step: StepName = USUAL) => compareSteps(step, 'slow') >= 0;
+const isSlow = (step = USUAL) => compareSteps(step, 'slow') >= 0;
 
 test('slower timers of one voter apply to all, one etcd at a time, without losing writes', async (t) => {
   await withCluster(
