@@ -1,6 +1,6 @@
 /** A thread of {@link import('./zstd-threads.ts')}. It answers each task with the lengths of its frames. */
-import { parentPort } from 'node:worker_threads';
 import { type ZstdOptions, zstdCompressSync } from 'node:zlib';
+import { answerQuestions } from './thread.ts';
 
 export interface Task {
   readonly blocks: readonly Uint8Array[];
@@ -9,7 +9,7 @@ export interface Task {
   readonly params: NonNullable<ZstdOptions['params']>;
 }
 
-parentPort?.on('message', (task: Task) => parentPort?.postMessage(compress(task)));
+answerQuestions(compress);
 
 function compress({ blocks, into, params }: Task): number[] {
   let at = 0;

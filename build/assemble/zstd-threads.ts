@@ -63,7 +63,7 @@ export async function withZstdThreads<T>(
   try {
     return await work(compress);
   } finally {
-    await Promise.allSettled([kept, ...threads.map((thread) => thread.terminate())]);
+    await Promise.allSettled([kept, ...threads.map((thread) => thread.end())]);
   }
 }
 
