@@ -152,3 +152,12 @@ test('a failed publish is an error and leaves no partial folder', async (t) => {
   assert.deepEqual(await readdir(output), ['file']);
   assert.equal(await readFile(file, 'utf8'), 'mine');
 });
+
+test('a build that ends does not take the work folder from one that begins', async (t) => {
+  const output = await freshFolder(t);
+  const builds = async () => {
+    for (let round = 0; round < 150; round++) await withOutputFolder(output, async () => {});
+  };
+  await Promise.all([builds(), builds()]);
+  assert.deepEqual(await readdir(output), []);
+});

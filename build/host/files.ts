@@ -111,11 +111,14 @@ export async function remove(target: string): Promise<void> {
 
 /** A fresh private folder for half-made things, inside `parent`. The caller removes it. */
 export async function makeWorkFolder(parent: string, label: string): Promise<string> {
-  await makeFolder(parent);
-  try {
-    return await fs.mkdtemp(path.join(parent, `${label}.`));
-  } catch (cause) {
-    throw storageError('file.unwritable', `cannot make a work folder in ${parent}`, cause);
+  for (let tries = 1; ; tries++) {
+    await makeFolder(parent);
+    try {
+      return await fs.mkdtemp(path.join(parent, `${label}.`));
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && tries < TRIES) continue;
+      throw storageError('file.unwritable', `cannot make a work folder in ${parent}`, cause);
+    }
   }
 }
 
