@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
+import { signalSlurmd } from '../cluster/slurm/faults.ts';
 import { type Accepted, drained, eachRanOnce, queueOn, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
@@ -70,11 +71,9 @@ test('jobs whose launch is lost when slurmctld restarts in order run once, under
     const accepted: Accepted[] = [];
     const add = async (prefix: string, seconds: number, ...options: string[]) =>
       accepted.push(...(await submit(holder, { prefix, count: 1, seconds, options })).accepted);
-    const signal = (name: string) =>
-      deaf.must(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'clusteros-node-slurm']);
     await add('sent', 40, `--nodelist=${other.name}`);
     // The real gap lasts some ms. These launches wait in a socket until their slurmctld and their slurmd are gone.
-    await signal('STOP');
+    await signalSlurmd(deaf, 'STOP');
     await add('plain', 1, `--nodelist=${deaf.name}`);
     await add('task', 1, `--nodelist=${deaf.name}`, '--array=3');
     await add('after', 1, `--dependency=afterok:${accepted[1]?.job}`);
@@ -82,7 +81,7 @@ test('jobs whose launch is lost when slurmctld restarts in order run once, under
     // slurmctld itself gives a launch up after 10 s.
     await eventuallyHolds('three jobs are launched', running, { ...SOON, everyMs: 200 });
     await holder.must(['scontrol', 'reconfigure'], LONG);
-    await signal('KILL');
+    await signalSlurmd(deaf, 'KILL');
     await eachRanOnce(machines, accepted, holder);
     const shown = await holder.must(['scontrol', 'show', 'job', `${accepted[1]?.job}`]);
     assert.match(shown, /JobState=COMPLETED .* Requeue=0 Restarts=1 /s);

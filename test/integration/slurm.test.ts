@@ -11,7 +11,7 @@ import { chance } from '../chance.ts';
 import type { DockerCluster } from '../cluster/docker/cluster.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
-import { CRASH, FAULTS, POWER } from '../cluster/slurm/faults.ts';
+import { CRASH, FAULTS, POWER, signalSlurmd } from '../cluster/slurm/faults.ts';
 import { type Accepted, drained, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { upgradeSlurm } from '../cluster/slurm/newer-packages.ts';
 import { told } from '../cluster/transcript.ts';
@@ -123,18 +123,12 @@ describe('SLURM on unconfigured machines', () => {
         const holder = await holderOf(nodes(), ROLE);
         const [slow, other] = nodes().filter((machine) => machine !== holder);
         assert.ok(slow && other);
-        const signal = (name: string) =>
-          Promise.all(
-            [slow, other].map((it) =>
-              it.must(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'clusteros-node-slurm']),
-            ),
-          );
         const accepted: Accepted[] = [];
         const add = async (prefix: string, ...options: string[]) =>
           accepted.push(...(await submit(holder, { prefix, count: 1, seconds: 1, options })).accepted);
         await add('before');
         await allEnded();
-        await signal('STOP');
+        await Promise.all([slow, other].map((it) => signalSlurmd(it, 'STOP')));
         await add('plain', `--nodelist=${slow.name}`, `--dependency=afterok:${accepted[0]?.job}`);
         await add('task', `--nodelist=${slow.name}`, '--array=3');
         await add('requeued', `--nodelist=${other.name}`, '--requeue');
@@ -143,7 +137,7 @@ describe('SLURM on unconfigured machines', () => {
         await clock.pause(6_000);
         await CRASH.strike(holder, nodes());
         await eventually('the queue answers', () => queueOn(slow), SOON);
-        await signal('CONT');
+        await Promise.all([slow, other].map((it) => signalSlurmd(it, 'CONT')));
         await allEnded();
         assert.deepEqual(await eachOnce(accepted), []);
       }),

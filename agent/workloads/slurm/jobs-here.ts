@@ -13,7 +13,8 @@ export const UNSEEN_HERE = 'slurm-unseen';
 const jobNumber = z.string().regex(/^\d{1,10}$/);
 export const jobNumbers = z.array(jobNumber).max(5_000);
 /** Each with the ms since something happened to it. */
-const jobAges = z.array(z.tuple([jobNumber, z.number()])).max(5_000);
+export const jobAges = z.array(z.tuple([jobNumber, z.number()])).max(5_000);
+export type JobAges = z.infer<typeof jobAges>;
 
 /** What a node itself knows of its batch jobs: a failed controller may have been the only one to hear of an exit. */
 export const jobsHere = z.object({

@@ -25,6 +25,17 @@ export const CRASH: Fault = {
   mend: itself,
 };
 
+/** To slurmd alone: its jobs go on. */
+export function signalSlurmd(machine: DockerMachine, signal: 'STOP' | 'CONT' | 'KILL'): Promise<string> {
+  return machine.must([
+    'systemctl',
+    'kill',
+    '--kill-whom=main',
+    `--signal=${signal}`,
+    'clusteros-node-slurm',
+  ]);
+}
+
 export const FAULTS: readonly Fault[] = [
   POWER,
   CRASH,

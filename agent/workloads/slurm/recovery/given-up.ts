@@ -3,8 +3,8 @@
  * has ended or has waited 10 s, slurmd asks for a requeue, and cancels the job if that is refused, as it is without
  * `--requeue` (24.11: `_rpc_batch_job` and `_launch_job_fail` in req.c). Only its log tells that from another cancel.
  */
-import * as z from 'zod';
 import { clock } from '../../../host.ts';
+import type { JobAges } from '../jobs-here.ts';
 import { type Said, saidBy } from '../journal.ts';
 
 /** Kind of the question to nodes; see `RoleContext.ask`. */
@@ -14,15 +14,12 @@ export const KEPT_MINUTES = 5;
 const MOST = 1_000;
 
 /** Numbers of jobs, each with the ms since its node cancelled it. */
-export const givenUp = z.array(z.tuple([z.string().regex(/^\d{1,10}$/), z.number()])).max(MOST);
-export type GivenUp = z.infer<typeof givenUp>;
-
-export async function givenUpHere(): Promise<GivenUp> {
+export async function givenUpHere(): Promise<JobAges> {
   return givenUpIn(await saidBy('node-slurm', KEPT_MINUTES), clock.wallClock().getTime());
 }
 
 /** Pure. */
-export function givenUpIn(said: readonly Said[], wallMs: number): GivenUp {
+export function givenUpIn(said: readonly Said[], wallMs: number): JobAges {
   const timesOf = (line: RegExp) =>
     new Map(
       said.flatMap(
@@ -37,6 +34,6 @@ export function givenUpIn(said: readonly Said[], wallMs: number): GivenUp {
   const launched = timesOf(/^Launching batch job (\d+) /);
   return [...timesOf(/^Could not launch job (\d+) and not able to requeue it/)]
     .filter(([job]) => unconfirmed.has(job) && !launched.has(job))
-    .map(([job, atMs]): GivenUp[number] => [job, wallMs - atMs])
+    .map(([job, atMs]): JobAges[number] => [job, wallMs - atMs])
     .slice(-MOST);
 }

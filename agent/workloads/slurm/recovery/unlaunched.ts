@@ -2,8 +2,9 @@
 import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm, stateFolder } from '../commands.ts';
+import { type JobAges, jobAges } from '../jobs-here.ts';
 import { type Ended, isFinal } from './ended.ts';
-import { GIVEN_UP, type GivenUp, givenUp, KEPT_MINUTES } from './given-up.ts';
+import { GIVEN_UP, KEPT_MINUTES } from './given-up.ts';
 import { askForJobs } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { submitAgain } from './resubmit.ts';
@@ -29,7 +30,7 @@ export function createSubmitUnlaunched(): SubmitUnlaunched {
     if ((await newEnds(stateFolder(context))).some(isNews)) tries = TRIES;
     if (tries === 0) return;
     tries -= 1;
-    const told = (await context.ask(GIVEN_UP)).flatMap((answer) => givenUp.safeParse(answer).data ?? []);
+    const told = (await context.ask(GIVEN_UP)).flatMap((answer) => jobAges.safeParse(answer).data ?? []);
     if (told.length === 0) return;
     const { running, ended } = await askForJobs(context, KEPT_MS);
     const recorded = new Set((await readLost(stateFolder(context))).map(({ was }) => was));
@@ -45,7 +46,7 @@ export function createSubmitUnlaunched(): SubmitUnlaunched {
  *
  * @param wallMs when the nodes were asked
  */
-export function cancelledByNodes(told: GivenUp, log: readonly Ended[], wallMs: number): readonly Ended[] {
+export function cancelledByNodes(told: JobAges, log: readonly Ended[], wallMs: number): readonly Ended[] {
   return [...new Map(told)].flatMap(([job, agoMs]) => {
     const [end, another] = log.filter((it) => it.job === job && isFinal(it));
     if (end?.state !== 'CANCELLED' || another !== undefined) return [];
