@@ -5,7 +5,7 @@ interface Thread<Question, Answer> {
   /** @throws what the thread has failed with, also when it failed at an earlier question */
   ask(question: Question): Promise<Answer>;
   /**
-   * Resolves when it has answered all questions and has ended by itself. Never rejects. It is not terminated: Node
+   * Resolves when it has answered all questions and has exited. Never rejects. It is not terminated: Node
    * 26.12 may abort the whole process when a thread is stopped during its work.
    */
   end(): Promise<void>;

@@ -20,7 +20,6 @@ import {
 
 /** For the cluster to find itself again, on a machine with a lot to do. */
 const LIMIT_MS = 180_000;
-const LEAVE_MS = 60_000;
 /** Whoever asks five nodes one after the other may ask some before an election and some after it. */
 const AGREED_MS = 15_000;
 /** With fewer, none may be missing. */
@@ -117,7 +116,7 @@ function whoSees(seen: Agents, name: string): string[] {
 
 /** An order to a program in a container, also after Ctrl-C. An image may lack the program. */
 async function asked({ engine }: Site, container: string, ...argv: string[]): Promise<RunResult> {
-  return await engine.try(['exec', container, 'timeout', `${LEAVE_MS / 1000}s`, ...argv], NOT_STOPPED);
+  return await engine.try(['exec', container, 'timeout', `${LIMIT_MS / 1000}s`, ...argv], NOT_STOPPED);
 }
 
 export async function partition(site: Site): Promise<Outcome> {
