@@ -100,9 +100,9 @@ test(`${ROUNDS} damaged settings files give settings or mistakes, in bounded tim
   let refused = 0;
   for (let round = 0; round < ROUNDS; round += 1) {
     const input = mutate(text, random).toString('utf8');
-    const started = performance.now();
+    const before = process.cpuUsage();
     const { settings, problems } = resolveSettings([readDocument('f', input)]);
-    assert.ok(performance.now() - started < 1_000, `round ${round} took long`);
+    assert.ok(process.cpuUsage(before).user < 1e6, `round ${round} took long`);
     assert.ok(settings !== undefined || problems.length > 0, `round ${round}`);
     if (problems !== undefined) refused += 1;
   }

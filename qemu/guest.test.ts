@@ -97,7 +97,7 @@ test('garbage, partial answers and late answers in the stream are ignored', asyn
   const { socket, end } = await agent((request) => inStep(request) ?? { return: 'pong' }, rubbish);
   const guest = new Guest();
   guest.attach(socket);
-  assert.equal(await guest.answers(2_000), true);
+  assert.equal(await guest.answers(60_000), true);
   await end();
 });
 
@@ -109,7 +109,7 @@ test('a guest agent that starts late is found by retries', async () => {
   });
   const guest = new Guest();
   guest.attach(socket);
-  assert.equal(await guest.answers(8_000), true);
+  assert.equal(await guest.answers(60_000), true);
   assert.equal(asked, 2);
   await end();
 });
@@ -122,11 +122,12 @@ test('after a timeout the stream is synchronized before the next command', async
   });
   const channel = new GuestChannel();
   channel.attach(socket);
+  await channel.exchange(60_000, async () => {});
   await assert.rejects(
     channel.exchange(50, (talk) => talk('lost', {})),
     { code: 'guest.silent' },
   );
-  assert.equal(await channel.exchange(2_000, (talk) => talk('next', {})), 'ok');
+  assert.equal(await channel.exchange(60_000, (talk) => talk('next', {})), 'ok');
   assert.deepEqual(asked, ['guest-sync-delimited', 'lost', 'guest-sync-delimited', 'next']);
   await end();
 });

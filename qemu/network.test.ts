@@ -15,16 +15,23 @@ async function card(net: Switch, name: string, number: number) {
   const { socket: path } = await net.plug(name);
   let socket: Socket;
   const heard: string[] = [];
+  /** Greetings are kept apart: one may still be on its way when a test begins. */
+  const greetedBy = new Set<string>();
+  const hear = (frame: Buffer) => {
+    const text = frame.toString('latin1', 14);
+    if (text === 'hi') greetedBy.add(frame.toString('hex', 6, 12));
+    else heard.push(text);
+  };
   const plugIn = () => {
     socket = connect(path);
-    socket.on('data', createFrameCutter((frame) => heard.push(frame.toString('latin1', 14))) as never);
+    socket.on('data', createFrameCutter(hear) as never);
   };
   plugIn();
   ends.unshift(() => socket.destroy());
   const mac = Buffer.from([0x52, 0x54, 0, 0, 0, number]);
   const say = (to: Buffer, text: string) =>
     socket.write(withLength(Buffer.concat([to, mac, Buffer.from([8, 0]), Buffer.from(text, 'latin1')])));
-  return { heard, mac, say, pullOut: () => socket.destroy(), plugIn };
+  return { heard, greetedBy, mac, say, pullOut: () => socket.destroy(), plugIn };
 }
 
 const ALL = Buffer.alloc(6, 0xff);
@@ -45,13 +52,11 @@ async function three() {
       'the card to be heard',
       () => {
         each.say(ALL, 'hi');
-        const done = cards.every((other) => other === each || other.heard.length > 0);
+        const done = cards.every((other) => other === each || other.greetedBy.has(each.mac.toString('hex')));
         return done ? { done, value: undefined } : { done: false, saw: 'silence' };
       },
       { deadlineMs: 60_000, everyMs: 20 },
     );
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    for (const other of cards) other.heard.length = 0;
   }
   return { net, a: cards[0], b: cards[1], c: cards[2] };
 }

@@ -37,7 +37,7 @@ test('events between a command and its answer are not confused with the answer',
     ({ id }) =>
       `{"event":"RESET","data":{"guest":true},"timestamp":{}}\r\n{"return":{"status":"running"},"id":${id}}\r\n`,
   );
-  const qmp = await Qmp.open(socket, 2_000);
+  const qmp = await Qmp.open(socket, 60_000);
   assert.deepEqual(await qmp.execute('query-status'), { status: 'running' });
   assert.deepEqual(qmp.events[0], { event: 'RESET', data: { guest: true } });
   await end();
@@ -49,7 +49,7 @@ test("a refusal contains QEMU's reason", async () => {
       ? `{"return":{},"id":${id}}\n`
       : `{"error":{"class":"CommandNotFound","desc":"no fly"},"id":${id}}\n`,
   );
-  const qmp = await Qmp.open(socket, 2_000);
+  const qmp = await Qmp.open(socket, 60_000);
   await assert.rejects(qmp.execute('fly'), { code: 'qmp.refused', message: /fly: CommandNotFound: no fly/ });
   await end();
 });
@@ -60,10 +60,10 @@ test('a command without an answer times out, and a late answer is ignored', asyn
     if (execute === 'slow') late = `{"return":"late","id":${id}}\n`;
     return execute === 'slow' ? undefined : `{"return":"prompt","id":${id}}\n`;
   });
-  const qmp = await Qmp.open(socket, 2_000);
+  const qmp = await Qmp.open(socket, 60_000);
   await assert.rejects(qmp.execute('slow', {}, 50), { code: 'qmp.timeout' });
   qemu.write(late);
-  assert.equal(await qmp.execute('quick', {}, 2_000), 'prompt');
+  assert.equal(await qmp.execute('quick', {}, 60_000), 'prompt');
   await end();
 });
 
@@ -71,7 +71,7 @@ test('pending commands fail when QEMU exits', async () => {
   const { socket, qemu, end } = await pair(GREETING, ({ execute, id }) =>
     execute === 'qmp_capabilities' ? `{"return":{},"id":${id}}\n` : undefined,
   );
-  const qmp = await Qmp.open(socket, 2_000);
+  const qmp = await Qmp.open(socket, 60_000);
   const asked = qmp.execute('stop');
   qemu.destroy();
   await assert.rejects(asked, { code: 'qmp.closed' });

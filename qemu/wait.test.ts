@@ -24,7 +24,7 @@ test('a wait that times out says what it last saw', async () => {
       assert.equal(error.code, 'wait.timeout');
       assert.match(
         error.message,
-        /^timed out after 0\.\d s waiting for the door to open; last seen: look \d+$/,
+        /^timed out after \d+\.\d s waiting for the door to open; last seen: look \d+$/,
       );
       assert.equal(error.evidence, 'a picture');
       return true;

@@ -1,9 +1,9 @@
 /** The planner of Kubernetes' servers against the rules of k3s 1.34.3, as the stand-in keeps them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { randomFrom } from '../agent/testing/random.ts';
 import { departed } from '../agent/workloads/k3s/api.ts';
 import { planSeats } from '../agent/workloads/k3s/seats.ts';
+import { chance } from './chance.ts';
 import { type Change, changed, EMPTY, type Store } from './cluster/k3s/store.ts';
 
 const STEP_MS = 60_000;
@@ -90,13 +90,12 @@ function kubernetes(count: number) {
   };
 }
 
-test('whatever dies or is wiped, no join waits beyond the grace time, and all end Ready', () => {
-  const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
-  const random = randomFrom(seed);
+test('whatever dies or is wiped, no join waits beyond the grace time, and all end Ready', (t) => {
+  const random = chance(t);
   for (let round = 0; round < 3_000; round += 1) {
     const count = random.pick([3, 4, 5, 6, 7]);
     const { machines, mayFail, state, runK3s, runHolder } = kubernetes(count);
-    const said = `seed ${seed}, round ${round}`;
+    const said = `round ${round}`;
     for (let now = 0; now <= 60; now += 1) {
       const machine = random.pick(machines);
       if (now >= 50) for (const each of machines) each.offSince = undefined;

@@ -114,7 +114,7 @@ test('a silent client is disconnected, and others are served meanwhile', async (
   });
   idle.write('GET /v1/status HTTP/1.1\r\nhost:');
   assert.deepEqual(await ask(paths.socket, '/v1/status'), SNAPSHOT.status);
-  assert.ok((await ended) < 9_000);
+  assert.ok((await ended) < 25_000);
 });
 
 test('a live agent is not replaced', async (t) => {

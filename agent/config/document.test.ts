@@ -64,8 +64,8 @@ test('broken YAML, binary data, alias bombs and deep nesting are reported as mis
     'a: b: c',
     '---\na: 1\n---\nb: 2\n',
   ]) {
-    const started = performance.now();
+    const before = process.cpuUsage();
     assert.notDeepEqual(readDocument('node.yaml', text).problems, [], text.slice(0, 40));
-    assert.ok(performance.now() - started < 2_000, text.slice(0, 40));
+    assert.ok(process.cpuUsage(before).user < 2e6, text.slice(0, 40));
   }
 });

@@ -9,9 +9,9 @@ import type { UnitSpec, Units } from './units.ts';
 const SLEEPER: UnitSpec = { name: 'role-test', argv: ['/usr/bin/sleep', '1000'], configDigest: 'a' };
 
 function unitsFor(t: TestContext): { units: Units; run: string; again: () => Units } {
+  t.after(() => units.stop('role-test', 1_000));
   const { paths } = makeSandbox(t);
   const units = childUnits(paths.run, {});
-  t.after(() => units.stop('role-test', 1_000));
   return { units, run: paths.run, again: () => childUnits(paths.run, {}) };
 }
 
@@ -61,11 +61,12 @@ test('a program that ignores SIGTERM is killed when its time is up', async (t) =
 });
 
 test('a signal reaches only a running program that is ready for it', async (t) => {
-  const { units } = unitsFor(t);
+  const { units, run } = unitsFor(t);
   assert.equal(await units.signal('role-test', 'SIGHUP'), false);
-  const ready = 'sleep 0.2; trap "exit 7" HUP; while :; do sleep 0.02; done';
-  await units.start({ ...SLEEPER, argv: ['/bin/sh', '-c', ready] });
+  const ready = 'until [ -e "$0" ]; do sleep 0.02; done; trap "exit 7" HUP; while :; do sleep 0.02; done';
+  await units.start({ ...SLEEPER, argv: ['/bin/sh', '-c', ready, `${run}/go`] });
   assert.equal(await units.signal('role-test', 'SIGHUP'), false);
+  writeFileSync(`${run}/go`, '');
   while (!(await units.signal('role-test', 'SIGHUP'))) await delay(20);
   assert.equal((await until(units, 'failed')).exit?.code, 7);
 });

@@ -73,7 +73,7 @@ test('the calls of one member', { timeout: 300_000 }, async (t) => {
   });
 
   await t.test('an expired lease removes its keys', async () => {
-    const lease = await client.grantLease(1);
+    const lease = await client.grantLease(6);
     await client.put('leased', 'x', { lease: lease.id });
     assert.equal((await client.range('leased')).kvs[0]?.lease, lease.id);
     await until('the key is gone', async () => (await client.range('leased')).kvs.length === 0);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Rig, startRig, until } from './testing/rig.ts';
-import { EtcdError, type WatchNews } from './types.ts';
+import { EtcdError, type Txn, type WatchNews } from './types.ts';
 
 const code = (expected: string) => (error: unknown) => {
   assert.ok(error instanceof EtcdError, String(error));
@@ -52,7 +52,12 @@ test('three members with mTLS', { timeout: 600_000 }, async (t) => {
       timeoutMs: 1_500,
       endpoints: () => [member(rig, 1).endpoint, member(rig, 2).endpoint],
     });
-    await until('the two others write', async () => (await others.put('w/3', 'two')).revision !== '0');
+    // Once, also if an attempt that has timed out takes effect.
+    const ifAbsent: Txn = {
+      compare: [{ key: 'w/3', target: 'create', value: '0' }],
+      success: [{ kind: 'put', key: 'w/3', value: 'two' }],
+    };
+    await until('the two others write', async () => (await others.txn(ifAbsent)).revision !== '0');
     assert.deepEqual(values(await after), ['two']);
     await client.delete('w/', { prefix: true });
     const gone = await next(news, 'the deletions');

@@ -53,7 +53,7 @@ function clientOf(
   t: TestContext,
   endpoints: readonly string[],
   material: TlsMaterial = tls,
-  timeoutMs = 1_500,
+  timeoutMs = 6_000,
 ) {
   const client = createEtcdClient({ endpoints: () => endpoints, tls: () => material, timeoutMs });
   t.after(() => client.close());
@@ -86,7 +86,7 @@ test('writes also abandon an endpoint that accepts connections but sends nothing
     net.createServer(() => {}),
   );
   const well = await fake(t, good);
-  const client = clientOf(t, [`https://127.0.0.1:${port}`, well.endpoint], tls, 6_000);
+  const client = clientOf(t, [`https://127.0.0.1:${port}`, well.endpoint]);
   assert.equal((await client.put('a', 'b')).revision, '5');
 });
 

@@ -148,17 +148,19 @@ inNamespaces(import.meta.filename, () => {
     assert.ok(!machines[1].run('ip', 'address', 'show', 'wg0').includes('10.42.255.2'));
   });
 
+  const secondsLeft = (address: string) =>
+    Number(/valid_lft (\d+)sec/.exec(machines[1].run('ip', 'address', 'show', 'wg0', 'to', address))?.[1]);
+
   test('a service address expires even while the agent is suspended, and does not return', async () => {
     const has = () => machines[1].run('ip', 'address', 'show', 'wg0').includes('10.42.255.3');
     await nodes[1].command({ hold: '10.42.255.3', holdMs: 3_500 });
-    await nodes[1].command({ hold: '10.42.255.3', holdMs: 6_500 });
-    assert.ok(has());
-    const startMs = performance.now();
+    await nodes[1].command({ hold: '10.42.255.3', holdMs: 12_000 });
     nodes[1].process.kill('SIGSTOP');
+    const leftS = secondsLeft('10.42.255.3');
     await nodes[1].until('end of the address', () => !has());
-    const spentMs = performance.now() - startMs;
     nodes[1].process.kill('SIGCONT');
-    assert.ok(spentMs > 2_000 && spentMs < 6_500, `${spentMs} ms`);
+    // The kernel may remove it a second late.
+    assert.ok(leftS > 2 && leftS <= 11, `${leftS} s`);
     // It creates the interface again, with the addresses that it holds.
     machines[1].run('ip', 'link', 'delete', 'wg0');
     await nodes[1].until('ping', () => pings(machines[1], addresses[0]));
@@ -172,10 +174,8 @@ inNamespaces(import.meta.filename, () => {
       assert.ok(!has(), `${holdMs} ms`);
     }
     await nodes[1].command({ hold: '10.42.255.5', holdMs: 60_000 });
-    const [, left = ''] =
-      /10\.42\.255\.5\/32.*\n\s+valid_lft (\d+)sec/.exec(machines[1].run('ip', 'address', 'show', 'wg0')) ??
-      [];
-    assert.ok(Number(left) > 40 && Number(left) < 60, `${left} s`);
+    const leftS = secondsLeft('10.42.255.5');
+    assert.ok(leftS > 40 && leftS < 60, `${leftS} s`);
     await nodes[1].command({ release: '10.42.255.5' });
   });
 

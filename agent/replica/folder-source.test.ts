@@ -22,10 +22,10 @@ import { createFolderSource } from './folder-source.ts';
 import { applyChanges, chunkBytes, chunkDigest, emptyTree } from './tree.ts';
 
 /** A folder, and what a holder has of it. */
-function station(t: TestContext) {
+function station(t: TestContext, nowMs = clock.monotonicMs) {
   const folder = path.join(makeSandbox(t).folder, 'state');
   mkdirSync(folder);
-  const source = createFolderSource({ folder, nowMs: clock.monotonicMs, wallMs: Date.now });
+  const source = createFolderSource({ folder, nowMs, wallMs: Date.now });
   t.after(source.close);
   const tree = emptyTree();
   const chunks = new Map<string, Buffer>();
@@ -156,9 +156,11 @@ test('a generation that fails midway loses nothing', async (t) => {
 });
 
 test('a file replaced by unlink and link is never missing, and its old content is not resent', async (t) => {
-  const { file, tree, settle, take } = station(t);
+  let frozenMs: number | undefined;
+  const { file, tree, settle, take } = station(t, () => frozenMs ?? clock.monotonicMs());
   writeFileSync(file('job_state'), 'a'.repeat(1_000));
   await settle();
+  frozenMs = clock.monotonicMs();
   writeFileSync(file('job_state.new'), 'b'.repeat(10));
   linkSync(file('job_state'), file('job_state.old'));
   unlinkSync(file('job_state'));
@@ -166,6 +168,7 @@ test('a file replaced by unlink and link is never missing, and its old content i
   await take();
   assert.ok(tree.entries.has('job_state'), 'a moment without a name is no end');
   linkSync(file('job_state.new'), file('job_state'));
+  frozenMs = undefined;
   unlinkSync(file('job_state.new'));
   assert.equal(await settle(), 10);
   assert.deepEqual([...tree.entries.keys()].sort(), ['job_state', 'job_state.old']);

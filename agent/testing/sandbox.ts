@@ -15,9 +15,12 @@ export interface Sandbox {
   seed(name: string, data: string | Uint8Array): string;
 }
 
-/** @param t any that calls what it is given at its end */
-export function makeSandbox(t: Pick<TestContext, 'after'>): Sandbox {
-  const folder = mkdtempSync(path.join(tmpdir(), 'agent-test.'));
+/** For etcd: on a disk that other tests write images to, one sync takes longer than an election. */
+export const IN_MEMORY = '/dev/shm';
+
+/** @param t any that calls what it is given at its end, in that order: what needs the sandbox to end is given first */
+export function makeSandbox(t: Pick<TestContext, 'after'>, below = tmpdir()): Sandbox {
+  const folder = mkdtempSync(path.join(below, 'agent-test.'));
   t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
   const environment = {
     CLUSTEROS_STATE_DIR: path.join(folder, 'state'),

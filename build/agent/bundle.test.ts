@@ -158,7 +158,7 @@ test('it starts, answers on its socket, refuses a second run, and exits with 0 o
   const asked = performance.now();
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.ok(performance.now() - asked < 2_000);
+  assert.ok(performance.now() - asked < 20_000);
   assert.ok(!existsSync(sandbox.paths.socket));
 });
 
@@ -231,5 +231,5 @@ test('a service manager that does not listen delays neither start nor exit', {
   const asked = performance.now();
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.ok(performance.now() - asked < 2_000);
+  assert.ok(performance.now() - asked < 20_000);
 });

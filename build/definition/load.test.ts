@@ -181,9 +181,9 @@ test('aliases are resolved, and an alias bomb is refused quickly', () => {
     const name = String.fromCharCode(97 + level);
     bomb.push(`${name}: &${name} [${Array(9).fill(`*${below}`).join(',')}]`);
   }
-  const start = performance.now();
+  const before = process.cpuUsage();
   assert.match(mistakesOf(bomb.join('\n')).join(), /too many aliases/);
-  assert.ok(performance.now() - start < 2000);
+  assert.ok(process.cpuUsage(before).user < 2e6);
 });
 
 test('a base can be a plain name, and an empty key sets nothing', () => {

@@ -41,13 +41,13 @@ test('a program that arrives only in part is not begun', async () => {
 });
 
 test('without its connection a look is ended, and a change is finished', async () => {
-  const outcome = async (whenAlone: 'end' | 'finish') => {
-    const text = remoteText({ script: 'sleep 1; echo done', whenAlone }, MARK);
+  const outcome = async (whenAlone: 'end' | 'finish', seconds: number) => {
+    const text = remoteText({ script: `sleep ${seconds}; echo done`, whenAlone }, MARK);
     const { stdout } = await run(['/bin/sh', '-s'], { input: text });
     return readEnd(stdout, MARK);
   };
-  assert.equal((await outcome('end')).exitCode, 143);
-  assert.deepEqual(await outcome('finish'), { began: true, exitCode: 0, stdout: 'done\n' });
+  assert.equal((await outcome('end', 30)).exitCode, 143);
+  assert.deepEqual(await outcome('finish', 1), { began: true, exitCode: 0, stdout: 'done\n' });
 });
 
 test('a change that writes to a lost connection is finished all the same', async () => {

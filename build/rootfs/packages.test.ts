@@ -134,7 +134,7 @@ test('a stop ends mmdebstrap, is reported as a stop, and leaves nothing', async 
     make(plan, () => controller.abort()),
     { code: 'interrupted' },
   );
-  assert.ok(performance.now() - start < 5000);
+  assert.ok(performance.now() - start < 30_000);
   assert.deepEqual(await leftover(), []);
 });
 

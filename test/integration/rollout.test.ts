@@ -141,7 +141,7 @@ test('rollout works on hosts with a real SSH server, whatever some of them do', 
       });
       // It outlives the end of its input, as a sudo that hangs does.
       const hangs = { script: 'sleep 1357', whenAlone: 'finish' } as const;
-      const late = ssh.inOneLogin(target, ({ run }) => run(target, hangs, { timeoutMs: 3_000 }));
+      const late = ssh.inOneLogin(target, ({ run }) => run(target, hangs, { timeoutMs: 10_000 }));
       await assert.rejects(late, { code: 'ssh.timeout' });
       await running(one, hangs.script);
       await one.run('pkill', '-f', `^${hangs.script}`);

@@ -9,7 +9,7 @@ import type { Units } from '../../engine/units.ts';
 import { freePort } from '../../etcd/testing/rig.ts';
 import { type Identity, identityFromSeed } from '../../identity/identity.ts';
 import { createLog } from '../../log.ts';
-import { makeSandbox, type Sandbox } from '../../testing/sandbox.ts';
+import { IN_MEMORY, makeSandbox, type Sandbox } from '../../testing/sandbox.ts';
 import { type ConsensusPart, createConsensus } from '../consensus.ts';
 
 /** Nodes with real etcd on addresses 127.x.y.z; discovery, gossip and mesh are simulated. */
@@ -66,8 +66,17 @@ export async function startNodes(
     },
   });
 
+  // Before the sandboxes, which hold the records of the processes.
+  t.after(async () => {
+    ended.abort();
+    await Promise.all(loops);
+    for (const node of nodes) {
+      await node.units.stop('etcd', 1);
+      await node.part.controller.close?.();
+    }
+  });
   for (let index = 0; index < size; index++) {
-    const sandbox = makeSandbox(t);
+    const sandbox = makeSandbox(t, IN_MEMORY);
     const node = {
       identity: identityFromSeed(Buffer.alloc(32, 100 + index), new Date(0)),
       address: `127.${subnet}.9.${index + 1}`,
@@ -164,14 +173,6 @@ export async function startNodes(
       }),
     );
   };
-  t.after(async () => {
-    ended.abort();
-    await Promise.all(loops);
-    for (const node of nodes) {
-      await node.units.stop('etcd', 1);
-      await node.part.controller.close?.();
-    }
-  });
   for (const node of nodes) run(node);
 
   return {

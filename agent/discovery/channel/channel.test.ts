@@ -205,7 +205,7 @@ test('a key holder that is not a member cannot stop a node by refusals', async (
 });
 
 test('oversized, invalid, plain HTTP and silent requests do not block the server', async (t) => {
-  const server = await startPeer(t, 1, { deps: { timeoutMs: 1_000 } });
+  const server = await startPeer(t, 1, { deps: { timeoutMs: 5_000 } });
   const friend = await startPeer(t, 3);
   await assert.rejects(craft(server.port, { padding: 100_000 }), { code: /TOO_LARGE|EPIPE|ECONNRESET/ });
   await new Promise<void>((done) => {
@@ -233,7 +233,7 @@ test('oversized, invalid, plain HTTP and silent requests do not block the server
 });
 
 test('a slow sender is disconnected, and others are served meanwhile', async (t) => {
-  const server = await startPeer(t, 1, { deps: { timeoutMs: 1_000 } });
+  const server = await startPeer(t, 1, { deps: { timeoutMs: 5_000 } });
   const friend = await startPeer(t, 3);
   const { connect } = await import('node:tls');
   const key = keyOf(1);

@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import { authorityCertificate, authorityFrom } from '../../consensus/certificates/authority.ts';
 import type { Authority } from '../../consensus/certificates/certificate.ts';
 import { mintLeaf } from '../../consensus/certificates/leaf.ts';
-import { makeSandbox } from '../../testing/sandbox.ts';
+import { IN_MEMORY, makeSandbox } from '../../testing/sandbox.ts';
 import { createEtcdClient } from '../client.ts';
 import { clientUrlOf, ETCD, memberArgv, memberConfig, peerUrlOf } from '../config.ts';
 import { NEWEST, releaseOf } from '../options.ts';
@@ -39,7 +39,7 @@ export async function startRig(
   size: number,
   changes?: Record<string, unknown>,
 ): Promise<Rig> {
-  const { folder } = makeSandbox(t);
+  const { folder } = makeSandbox(t, IN_MEMORY);
   const authority = authorityFrom(Buffer.alloc(32, 5));
   const net16 = 1 + Math.floor(Math.random() * 250);
   const [peerPort, clientPort] = [await freePort(), await freePort()];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { randomFrom } from '../../testing/random.ts';
+import { chance } from '../../../test/chance.ts';
 import { departed } from './api.ts';
 import { missingMajority, planSeats } from './seats.ts';
 
@@ -63,9 +63,8 @@ test('a server that left the cluster leaves at once, unless it is the only one',
   assert.deepEqual(plan('a', 'b', {}, 'b'), { come: [] });
 });
 
-test('whatever fails and returns, a majority of the servers is never given up', () => {
-  const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
-  const random = randomFrom(seed);
+test('whatever fails and returns, a majority of the servers is never given up', (t) => {
+  const random = chance(t);
   for (let round = 0; round < 3_000; round += 1) {
     let servers = 'a';
     const silent: Record<string, number> = {};
@@ -80,7 +79,7 @@ test('whatever fails and returns, a majority of the servers is never given up', 
       const { leaves = '', come } = plan(servers, alive.slice(0, 5).join(''), silent);
       servers = [...[...servers].filter((each) => each !== leaves), ...come].join('');
       const living = [...servers].filter((each) => alive.includes(each));
-      const said = `seed ${seed}, round ${round}: ${servers}, alive ${alive.join('')}`;
+      const said = `round ${round}: ${servers}, alive ${alive.join('')}`;
       assert.ok(living.length * 2 > servers.length, said);
       assert.equal(new Set(servers).size, servers.length, said);
       assert.ok(servers.length <= 5, said);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
+import { chance } from '../../../../test/chance.ts';
 import { howMany } from '../../../../test/depth.ts';
 import type { View } from '../../../engine/controller.ts';
-import { randomFrom } from '../../../testing/random.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
 import { IDS, sampleCard, sampleSnapshot } from '../../../testing/snapshot.ts';
 import type { NodeContext, NodeUnit } from '../../workload.ts';
@@ -111,8 +111,7 @@ test('after a restore the servers join the restored one, and none that still run
 const ROUNDS = howMany(50, 2_000, 'schedules of voters that begin a Kubernetes', 2);
 
 test('however voters race and lag behind, one of them begins a Kubernetes', async (t) => {
-  const seed = Number(process.env.CLUSTEROS_SEED ?? Date.now() % 1e9);
-  const random = randomFrom(seed);
+  const random = chance(t);
   for (let round = 0; round < ROUNDS; round += 1) {
     const { pass } = servers(t);
     const wanted: string[] = [];
@@ -122,6 +121,6 @@ test('however voters race and lag behind, one of them begins a Kubernetes', asyn
       wanted.push(...(await Promise.all(racing.map((index) => pass(index, !isCalm && random.next() < 0.5)))));
     }
     const started = new Set(wanted.filter((line) => line.includes('server --config')));
-    assert.equal(started.size, 1, `seed ${seed}, round ${round}`);
+    assert.equal(started.size, 1, `round ${round}`);
   }
 });
