@@ -6,6 +6,7 @@ import { loadJoins } from '../admission/joins.ts';
 import type { LabelChanges } from '../config/labels.ts';
 import { makeCard } from '../discovery/card.ts';
 import type { Consensus } from '../engine/resources.ts';
+import { startRig } from '../etcd/testing/rig.ts';
 import { type Identity, identityFromSeed } from '../identity/identity.ts';
 import { wireguardKeys } from '../identity/keys.ts';
 import type { Card } from '../records/card.ts';
@@ -30,6 +31,7 @@ function station(
   t: TestContext,
   consensus: Partial<Consensus> | undefined = {},
   nodes: readonly RegisteredNode[] = FOUR.map((identity, index) => registered(identity, index)),
+  more: Partial<Parameters<typeof createOperations>[0]> = {},
 ) {
   const { paths, put } = makeSandbox(t);
   put('state/identity.json', '{}');
@@ -71,6 +73,7 @@ function station(
       listSnapshots: async () => [],
     },
     resetRequested: () => told.push('reset'),
+    ...more,
   });
   return { operations, etcd, paths, told };
 }
@@ -81,6 +84,19 @@ test('an order waits for a quorum that is lost for a moment', async (t) => {
   const listed = operations.listTokens();
   consensus.quorum = true;
   assert.deepEqual(await listed, []);
+});
+
+test("a node is evicted right after it has died as etcd's leader", async (t) => {
+  const rig = await startRig(t, 3);
+  const seen = await Promise.all(rig.members.map(({ endpoint }) => rig.client().status(endpoint)));
+  const leader = rig.members[seen.findIndex(({ memberId, leader: id }) => memberId === id)];
+  const others = rig.members.filter((member) => member !== leader).map(({ endpoint }) => endpoint);
+  const etcd = rig.client({ endpoints: () => others });
+  await etcd.put('used', 'a moment ago');
+  leader?.signal('SIGKILL');
+  await leader?.exited();
+  const { operations } = station(t, { quorum: true }, [], { etcd, quorumMs: 60_000 });
+  assert.match((await operations.evict(IDS[1])).done, /is evicted$/);
 });
 
 test('without a quorum, only commands that do not need the cluster work', async (t) => {

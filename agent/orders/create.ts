@@ -7,9 +7,10 @@ import { beginRotation, type Recipient } from '../cluster-key/rotation-records.t
 import { verifyCard } from '../discovery/card.ts';
 import type { Done } from '../engine/done.ts';
 import type { Consensus } from '../engine/resources.ts';
-import { AgentError } from '../errors.ts';
+import { AgentError, expected } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
+import { KEYS } from '../records/keys.ts';
 import type { RegisteredNode, Registry } from '../registry/registry.ts';
 import { allowOlder } from '../replica/allow-older.ts';
 import type { HomeOrders } from '../workloads/home/orders.ts';
@@ -166,10 +167,19 @@ export function recipientsOf(
   });
 }
 
-/** @throws AgentError `cluster.not-now` */
-async function awaitQuorum({ consensus, quorumMs = QUORUM_MS }: OperationDeps): Promise<void> {
+/**
+ * What the node knows of the quorum is some seconds old. A follower forwards a write to a dead leader, where it is lost;
+ * a linearizable read gets its answer only from a living one, and may be repeated.
+ *
+ * @throws AgentError `cluster.not-now`
+ */
+async function awaitQuorum({ etcd, consensus, quorumMs = QUORUM_MS }: OperationDeps): Promise<void> {
   const endMs = clock.monotonicMs() + quorumMs;
-  while (!consensus()?.quorum) {
+  const read = () =>
+    etcd
+      .range(KEYS.node(''))
+      .catch((error) => expected(error, 'etcd.timeout', 'etcd.no-leader', 'etcd.unreachable'));
+  while (!(consensus()?.quorum && (await read()))) {
     if (consensus()?.genesis === undefined) throw notNow('this node is not in a cluster yet');
     if (clock.monotonicMs() >= endMs) {
       throw notNow('the cluster has no quorum, or it cannot be reached from here');
