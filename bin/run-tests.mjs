@@ -13,6 +13,10 @@ await runMain(async () => {
   const args = process.argv.slice(2);
   await ensureNpmPackages();
   ensureHostPrograms({ tests: true });
-  const env = args.includes('golden') ? { CLUSTEROS_GOLDEN: 'write' } : {};
+  const env = {
+    // Halves the start of each process, which else strips the types of the same sources again (Node's module API).
+    NODE_COMPILE_CACHE: path.join(ROOT, '.cache', 'compiled'),
+    ...(args.includes('golden') ? { CLUSTEROS_GOLDEN: 'write' } : {}),
+  };
   becomePinnedNode([path.join(ROOT, 'test', 'runner', 'main.ts'), ...args], env);
 });

@@ -28,17 +28,17 @@ export interface Running {
 
 interface StartOptions {
   readonly cwd: string;
-  /** The whole environment but for PATH and HOME. */
+  /** The whole environment but for PATH, HOME and Node's cache of compiled code. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 export function startCommand(argv: readonly string[], { cwd, env = {} }: StartOptions): Running {
   const [program = '', ...args] = argv;
-  const { PATH = '', HOME = '/' } = process.env;
+  const { PATH = '', HOME = '/', NODE_COMPILE_CACHE } = process.env;
   const start = clock.monotonicMs();
   const child = spawn(program, args, {
     cwd,
-    env: { PATH, HOME, ...env },
+    env: { PATH, HOME, NODE_COMPILE_CACHE, ...env },
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
