@@ -84,6 +84,16 @@ test('a large file that is next in order is not postponed for ever', () => {
   assert.equal(nextJob([scenario], [large], capacity, true), scenario);
 });
 
+test('short files fill the room beside one large file while the next one waits', () => {
+  const capacity = { cpu: 2.6, memoryMiB: 1000 };
+  const [runs, waits] = [job('runs', { cpu: 1.4 }), job('waits', { cpu: 1.4 })];
+  const [long, short] = [job('long', { seconds: 300 }), job('short')];
+  assert.equal(nextJob([waits, long, short], [runs], capacity, true), short);
+  assert.equal(nextJob([waits, long, job('second')], [runs, short], capacity, true), undefined);
+  assert.equal(nextJob([waits, long, job('second')], [short], capacity, true), waits);
+  assert.equal(nextJob([job('whole', { cpu: 2 }), short], [runs], capacity, true), undefined);
+});
+
 test('on a very slow machine the long files are omitted', () => {
   const waiting = [job('long', { seconds: 400 }), job('short', { seconds: 2 })];
   assert.deepEqual(inTime(waiting, 10), waiting);

@@ -90,7 +90,8 @@ function groupsOf(files: readonly string[], seconds: (file: string) => number): 
 
 /**
  * The first job in order that fits beside those that run. One that is too large for the machine runs alone; while the
- * first one is large and does not fit, only what leaves room for it is started.
+ * first one is large and does not fit, only what leaves room for it is started, now or, if it is short, once the
+ * large one that runs has ended.
  *
  * @param imagesMade whether the images are there, made or failed
  * @returns undefined when nothing fits now
@@ -112,5 +113,7 @@ export function nextJob(
   const cpu = capacity.cpu - used('cpu');
   if (fits(first, cpu)) return first;
   const kept = first.cpu >= LARGE_CPU ? first.cpu : 0;
-  return ready.find((job) => fits(job, cpu - kept));
+  const freed = running.find((job) => job.cpu >= LARGE_CPU)?.cpu ?? 0;
+  const roomFor = (job: Job) => Math.min(cpu, cpu - kept + (job.seconds <= GROUP_SECONDS ? freed : 0));
+  return ready.find((job) => fits(job, roomFor(job)));
 }

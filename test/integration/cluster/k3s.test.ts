@@ -1,4 +1,4 @@
-// needs: cpu 0.5, memory 2 GiB
+// needs: cpu 0.6, memory 2 GiB
 /**
  * Kubernetes on every node, which nobody sets up: who its servers are, and how it comes back. With a stand-in for k3s
  * (test/cluster/k3s/stand-in-program.ts), or a real one: CLUSTEROS_K3S=/path/to/k3s.
