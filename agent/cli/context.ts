@@ -22,7 +22,7 @@ export interface Options {
  */
 export async function askAgent<T>({ paths }: Pick<Context, 'paths'>, path: string, moreMs = 0): Promise<T> {
   const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  return ask<T>(paths.socket, path, answerMs + moreMs);
+  return ask<T>(paths.socket, path, answerMs + moreMs * Math.max(1, answerMs / ANSWER_MS));
 }
 
 /** Have the running agent do something: on a slow machine it takes longer in proportion. @throws as {@link order} */

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { AgentError } from '../errors.ts';
 import { fileStream, files, programs } from '../host.ts';
+import { QUORUM_MS } from '../orders/operations.ts';
 import { table } from '../terminal/table.ts';
 import { K3S } from '../workloads/k3s/config.ts';
 import { type Archive, archiveName, fileOf, imagesFolder } from '../workloads/k3s/images/archives.ts';
@@ -40,6 +41,7 @@ export async function imageList(context: Context, options: Options): Promise<voi
   const document = await askAgent<{ archives: readonly (Archive & { name: string })[] }>(
     context,
     '/v1/images',
+    QUORUM_MS,
   );
   printResult(context, options, document, ({ archives }) =>
     archives.length === 0

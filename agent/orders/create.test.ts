@@ -44,7 +44,7 @@ function station(
     self: () => IDS[0],
     clusterKey: () => Buffer.alloc(32, 1),
     consensus: () => world.consensus && { ...world.consensus, ...consensus },
-    quorumMs: 1_000,
+    quorumMs: () => 1_000,
     registry: () => world.registry && { ...world.registry, nodes, evicted: [FOUR[3]?.id ?? ''] },
     reachedRotation: () => undefined,
     meshRange: () => '10.42.0.0/16',
@@ -95,7 +95,7 @@ test("a node is evicted right after it has died as etcd's leader", async (t) => 
   await etcd.put('used', 'a moment ago');
   leader?.signal('SIGKILL');
   await leader?.exited();
-  const { operations } = station(t, { quorum: true }, [], { etcd, quorumMs: 60_000 });
+  const { operations } = station(t, { quorum: true }, [], { etcd, quorumMs: () => 60_000 });
   assert.match((await operations.evict(IDS[1])).done, /is evicted$/);
 });
 

@@ -19,7 +19,7 @@ import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmOrders } from '../workloads/slurm/orders/orders.ts';
 import { label } from './label.ts';
 import { moveRole } from './move-role.ts';
-import { type Operations, QUORUM_MS, type RecoverWish } from './operations.ts';
+import type { Operations, RecoverWish } from './operations.ts';
 import { requestReset } from './reset.ts';
 
 interface OperationDeps {
@@ -29,7 +29,7 @@ interface OperationDeps {
   readonly clusterKey: () => Buffer | undefined;
   readonly consensus: () => Consensus | undefined;
   /** How long an order waits for a quorum, in ms. */
-  readonly quorumMs?: number;
+  readonly quorumMs: () => number;
   readonly registry: () => Registry | undefined;
   /** Such as 10.42.0.0/16. */
   readonly meshRange: () => string;
@@ -171,17 +171,20 @@ export function recipientsOf(
  * What the node knows of the quorum is some seconds old. A follower forwards a write to a dead leader, where it is lost;
  * a linearizable read gets its answer only from a living one, and may be repeated.
  *
- * @throws AgentError `cluster.not-now`
+ * @throws AgentError `cluster.not-now`; EtcdError when the read fails although there seems to be a quorum
  */
-async function awaitQuorum({ etcd, consensus, quorumMs = QUORUM_MS }: OperationDeps): Promise<void> {
-  const endMs = clock.monotonicMs() + quorumMs;
+async function awaitQuorum({ etcd, consensus, quorumMs }: OperationDeps): Promise<void> {
+  const endMs = clock.monotonicMs() + quorumMs();
+  let failure: unknown;
   const read = () =>
-    etcd
-      .range(KEYS.node(''))
-      .catch((error) => expected(error, 'etcd.timeout', 'etcd.no-leader', 'etcd.unreachable'));
+    etcd.range(KEYS.node('')).catch((error) => {
+      failure = error;
+      return expected(error, 'etcd.');
+    });
   while (!(consensus()?.quorum && (await read()))) {
     if (consensus()?.genesis === undefined) throw notNow('this node is not in a cluster yet');
     if (clock.monotonicMs() >= endMs) {
+      if (consensus()?.quorum && failure !== undefined) throw failure;
       throw notNow('the cluster has no quorum, or it cannot be reached from here');
     }
     await clock.pause(LOOK_MS);

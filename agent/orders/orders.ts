@@ -3,6 +3,7 @@ import { hasSharedHomes } from '../accounts/homes.ts';
 import { loginPageOf } from '../accounts/login-link.ts';
 import type { AccountDeps } from '../accounts/orders.ts';
 import type { KeyHolder } from '../cluster-key/held-keys.ts';
+import { stepOf, USUAL } from '../config/steps.ts';
 import type { ConsensusPart } from '../consensus/consensus.ts';
 import type { AfterRecovery } from '../consensus/recover.ts';
 import { describeSurvey, refuseWhereItLives } from '../consensus/survey.ts';
@@ -22,7 +23,7 @@ import { afterRecovery } from './after-recovery.ts';
 import { createOperations } from './create.ts';
 import type { Departure } from './departure.ts';
 import { findNode } from './find-node.ts';
-import type { Operations, RecoverWish } from './operations.ts';
+import { type Operations, QUORUM_MS, type RecoverWish } from './operations.ts';
 
 interface OrderDeps {
   readonly store: Store<Resources>;
@@ -55,6 +56,8 @@ export function createOrders(deps: OrderDeps): Operations {
     self: () => idOf(store),
     clusterKey: () => store.get('clusterKey')?.current,
     consensus: () => store.get('consensus'),
+    // A follower waits for up to twice the election timeout before it stands.
+    quorumMs: () => Math.max(QUORUM_MS, 3 * stepOf(store.get('timers')?.step ?? USUAL).electionMs),
     registry: () => store.get('registry'),
     reachedRotation: () => store.get('clusterKey')?.reached?.number,
     meshRange: () => store.get('facts')?.settings.settings?.mesh.range ?? '',
