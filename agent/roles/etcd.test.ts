@@ -22,6 +22,11 @@ const QUIET = createLog({ write: () => {} });
 const IDS = ['1', '2'].map((digit) => digit.repeat(43)) as [string, string];
 
 async function startEtcd(t: TestContext): Promise<string> {
+  t.after(async () => {
+    const ended = once(child, 'exit');
+    child.kill('SIGKILL');
+    await ended;
+  });
   const { folder } = makeSandbox(t, IN_MEMORY);
   const [client, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
   const argv = [
@@ -30,11 +35,6 @@ async function startEtcd(t: TestContext): Promise<string> {
     ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, '--initial-cluster', `one=${peer}`],
   ].flat() as string[];
   const child = spawn('etcd', argv, { stdio: 'ignore' });
-  t.after(async () => {
-    const ended = once(child, 'exit');
-    child.kill('SIGKILL');
-    await ended;
-  });
   return client as string;
 }
 
@@ -148,6 +148,7 @@ test('with real etcd, an isolated holder stops before the other takes over', asy
   }, 'the other holds it');
   const ms = Math.round(clock.monotonicMs() - cutMs);
   t.diagnostic(`lease 6000 ms, taken over ${ms} ms after the cut`);
+  assert.ok(ms < 18_000);
 });
 
 async function until(check: () => boolean, what: string): Promise<void> {

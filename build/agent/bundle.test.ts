@@ -218,7 +218,7 @@ test('it notifies systemd when it is ready, alive and stopping', {
   await until('STOPPING=1', () => (heard.includes('STOPPING=1') ? true : undefined));
 });
 
-test('a service manager that does not listen delays neither start nor exit', {
+test('a service manager that does not listen blocks neither start nor exit', {
   skip: canListen ? false : 'needs python3',
 }, async (t) => {
   const sandbox = makeSandbox(t);

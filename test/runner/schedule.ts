@@ -48,7 +48,7 @@ export function jobsOf(
   const quiet = files.filter((each) => each.quiet).map(({ file }) => file);
   const made = images !== undefined && files.some((file) => file.images) ? [images] : [];
   const rank = ({ name, cpu }: Job) => (name === FIRST ? 0 : name === IMAGES ? 1 : cpu >= LARGE_CPU ? 2 : 3);
-  // Of those that need the whole machine the shortest first: no other file starts while one of them waits for room.
+  // Of those that need the whole machine the shortest first: no long file starts while one of them waits for room.
   const longest = (job: Job) => (rank(job) === 2 ? -job.seconds : job.seconds);
   return [...made, ...alone, ...groupsOf(quiet, seconds)].sort(
     (a, b) => rank(a) - rank(b) || longest(b) - longest(a) || a.name.localeCompare(b.name),

@@ -39,7 +39,6 @@ export async function startRig(
   size: number,
   changes?: Record<string, unknown>,
 ): Promise<Rig> {
-  const { folder } = makeSandbox(t, IN_MEMORY);
   const authority = authorityFrom(Buffer.alloc(32, 5));
   const net16 = 1 + Math.floor(Math.random() * 250);
   const [peerPort, clientPort] = [await freePort(), await freePort()];
@@ -48,6 +47,7 @@ export async function startRig(
     for (const child of running) child.kill('SIGKILL');
     await Promise.all([...running].map(gone));
   });
+  const { folder } = makeSandbox(t, IN_MEMORY);
   const all: RigMember[] = [];
   const clients: EtcdClient[] = [];
   t.after(() => Promise.all(clients.map((client) => client.close())));

@@ -48,7 +48,7 @@ test('an account is the same on every node, also on one that was off', async (t)
         machine.must(['node-agent', 'user', 'add', `student${index}`]),
       ),
     );
-    await two.must(['node-agent', 'user', 'remove', 'student3', '--yes'], { timeoutMs: 60_000 });
+    await two.must(['node-agent', 'user', 'remove', 'student3', '--yes']);
     await two.must(['node-agent', 'user', 'add', 'student3']);
     await eventually(
       'the first node knows the new one',
@@ -64,7 +64,7 @@ test('an account is the same on every node, also on one that was off', async (t)
     });
     // The order does not wait for a node that gossip still has as failed.
     await settled(machines);
-    await one.must(['node-agent', 'user', 'disable', 'anna'], { timeoutMs: 60_000 });
+    await one.must(['node-agent', 'user', 'disable', 'anna']);
     for (const machine of machines) {
       assert.match(await machine.readText('/run/userdb/anna.user'), /"locked":true/);
       assert.doesNotMatch(await machine.readText('/run/userdb/anna.user-privileged'), /ssh-ed25519|\$y\$/);
@@ -86,7 +86,7 @@ test('fifty accounts that change while each node dies are the same everywhere in
         const machine = machines[turn++ % machines.length];
         if (!machine?.on) return false;
         attempts += 1;
-        const { code, stderr } = await machine.exec(['node-agent', 'user', ...words], { timeoutMs: 60_000 });
+        const { code, stderr } = await machine.exec(['node-agent', 'user', ...words]);
         return code === 0 || (attempts > 1 && done?.test(stderr)) || assert.fail(stderr);
       };
       return eventually(words.join(' '), attempt, { ...SOON, deadlineMs: 180_000 });

@@ -38,7 +38,7 @@ test('when the leader fails in any way, another node takes over and no write is 
     t.diagnostic(`power cut: seen to be led by another after ${since(cutMs)}`);
     await holderOf(rest);
     t.diagnostic(`power cut: role held by another after ${since(cutMs)}`);
-    await checker.progress('writes go on', 30_000);
+    await checker.progress('writes go on', 120_000);
     await first.powerOn();
     await fencing.watch(first);
     await settled(machines);

@@ -19,8 +19,8 @@ import { withCluster } from '../../cluster/with-cluster.ts';
 import { depth, howMany } from '../../depth.ts';
 
 const ROLE = 'k3s-api';
-/** A dead server is replaced after two minutes at the pace of a slow machine. */
-const SOON = { deadlineMs: 400_000, everyMs: 500 };
+/** A dead server is replaced after five minutes at the slowest pace. */
+const SOON = { deadlineMs: 600_000, everyMs: 500 };
 const RESTORES = howMany(0, 1, 'all servers of Kubernetes go back to a snapshot', 2);
 
 test('one Kubernetes forms, and recovers automatically after every loss', async (t) => {

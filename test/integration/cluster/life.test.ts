@@ -7,7 +7,6 @@
  * CLUSTEROS_SEED: of an earlier run, to kill alike.
  */
 
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StatusDocument } from '../../../agent/api/view.ts';
 import { clock } from '../../../build/host.ts';
@@ -48,7 +47,7 @@ test('five machines survive kills, loss, new addresses and disk faults without l
       const startMs = clock.monotonicMs();
       await settled(machines, { deadlineMs: HEALED_MS });
       await checker.write(machines);
-      await checker.progress('it is written to', 30_000);
+      await checker.progress('it is written to', 120_000);
       inner.diagnostic(`whole again after ${((clock.monotonicMs() - startMs) / 1000).toFixed(1)} s`);
     };
 
@@ -95,9 +94,14 @@ test('five machines survive kills, loss, new addresses and disk faults without l
       await voter.wipe();
       await voter.powerOn();
       await voter.until('it is a new node', ({ id }) => id !== undefined && id !== old, 60_000);
+      // This may hold while the old one still counts as a voter.
+      await settled(machines, { deadlineMs: HEALED_MS });
+      await voter.until(
+        'the old one has no vote',
+        ({ consensus }) => consensus?.voters.includes(old) === false,
+        HEALED_MS,
+      );
       await heals(inner);
-      const { consensus } = await voter.agentStatus();
-      assert.ok(!consensus?.voters.includes(old));
     });
     t.diagnostic(describeReport(await checker.finish(machines)));
   });

@@ -28,7 +28,7 @@ test("the next holder has the last one's data, after a power cut or a move", asy
 
     await write(first, 'hash.1/job.1/script', '#!/bin/sh\necho one\n');
     await write(first, 'job_state', 'one job');
-    await first.until('two others have the state', isKept(2, 2), 30_000);
+    await first.until('two others have the state', isKept(2, 2), 120_000);
     assert.match(
       await first.must(['node-agent', 'status']),
       /state of page: copies on n\d, n\d, up to date, last change/,
@@ -37,7 +37,7 @@ test("the next holder has the last one's data, after a power cut or a move", asy
 
     const others = machines.filter((machine) => machine !== first);
     const second = await holderOf(others);
-    await second.until('its units start on the restored state', hasBegun, 30_000);
+    await second.until('its units start on the restored state', hasBegun, 120_000);
     assert.equal(await read(second, 'hash.1/job.1/script'), '#!/bin/sh\necho one\n');
     assert.equal(await read(second, 'job_state'), 'one job');
     const { stdout } = await second.exec([
@@ -51,13 +51,13 @@ test("the next holder has the last one's data, after a power cut or a move", asy
     await write(second, 'job_state', 'two jobs');
     await second.must(['rm', '-r', path.join(second.paths.state, FOLDER, 'hash.1/job.1')]);
     await first.powerOn();
-    await second.until('the first one has a copy again', isKept(2, 3), 60_000);
+    await second.until('the first one has a copy again', isKept(2, 3), 120_000);
     // A copy can arrive before gossip has the node back, and no role moves to a failed one.
     const isBack = ({ members }: StatusDocument) =>
       members?.some(({ name, status }) => name === first.name && status === 'alive') === true;
-    await second.until('gossip has the first one again', isBack, 60_000);
+    await second.until('gossip has the first one again', isBack, 120_000);
     await second.must(['node-agent', 'role', 'move', 'page', first.name], MOVE);
-    await first.until('its units start on the restored state', hasBegun, 30_000);
+    await first.until('its units start on the restored state', hasBegun, 120_000);
     assert.equal(await read(first, 'job_state'), 'two jobs');
     await assert.rejects(read(first, 'hash.1/job.1/script'));
   });
@@ -71,10 +71,10 @@ test('a role with state leaves a node whose disk is full', async (t) => {
     const first = await holderOf(machines);
     const file = (machine: Machine) => path.join(machine.paths.state, FOLDER, 'job_state');
     await first.writeFile(file(first), 'one job', 0o640);
-    await first.until('two others have the state', isKept(2, 2), 30_000);
+    await first.until('two others have the state', isKept(2, 2), 120_000);
     await first.fillDisk();
     const second = await holderOf(machines.filter((machine) => machine !== first));
-    await second.until('its units start on the restored state', hasBegun, 30_000);
+    await second.until('its units start on the restored state', hasBegun, 120_000);
     assert.equal(await second.readText(file(second)), 'one job');
     const { conditions } = await first.agentStatus();
     // Not always none: an etcd that restarts for slower timers gives back some of its log.

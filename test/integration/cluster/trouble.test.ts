@@ -45,8 +45,11 @@ test('problems of one node are reported and disappear with their cause', async (
       const found = await shows(node, 'config.invalid');
       assert.equal(found.state, 'misconfigured');
       assert.match(found.evidence ?? '', /node\.yaml:3:3: mesh\.prot: unknown key.* did you mean port\?/);
-      const { gossip, consensus } = await node.agentStatus();
-      assert.deepEqual([gossip?.alive, consensus?.quorum], [3, true]);
+      await node.until(
+        'it is in the cluster',
+        ({ gossip, consensus }) => gossip?.alive === 3 && consensus?.quorum === true,
+        WAIT_MS,
+      );
       await node.writeFile(node.paths.config, 'name: n3\n');
       await ended(node, 'config.invalid');
       await wholeAgain();
