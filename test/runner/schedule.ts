@@ -25,7 +25,7 @@ const FIRST = 'test/lint.test.ts';
 const LARGE_CPU = 1.4;
 const GROUP_SECONDS = 20;
 /** On a machine that is much slower than usual: from here on the shortest first, and then no more. */
-const MINUTES = { hurry: 30, last: 50 };
+const MINUTES = { hurry: 40, last: 50 };
 const UNKNOWN_SECONDS = 2;
 
 /**
