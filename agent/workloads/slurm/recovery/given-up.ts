@@ -4,7 +4,7 @@
  * `--requeue` (24.11: `_rpc_batch_job` and `_launch_job_fail` in req.c). Only its log tells that from another cancel.
  */
 import { clock } from '../../../host.ts';
-import type { JobAges } from '../jobs-here.ts';
+import { type JobAges, jobAges } from '../jobs-here.ts';
 import { type Said, saidBy } from '../journal.ts';
 
 /** Kind of the question to nodes; see `RoleContext.ask`. */
@@ -14,6 +14,8 @@ export const KEPT_MINUTES = 5;
 const MOST = 1_000;
 
 /** Numbers of jobs, each with the ms since its node cancelled it. */
+export const givenUp = jobAges.max(MOST);
+
 export async function givenUpHere(): Promise<JobAges> {
   return givenUpIn(await saidBy('node-slurm', KEPT_MINUTES), clock.wallClock().getTime());
 }

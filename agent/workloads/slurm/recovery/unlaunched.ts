@@ -2,9 +2,9 @@
 import { clock } from '../../../host.ts';
 import type { RoleContext } from '../../workload.ts';
 import { configFile, slurm, stateFolder } from '../commands.ts';
-import { type JobAges, jobAges } from '../jobs-here.ts';
+import type { JobAges } from '../jobs-here.ts';
 import { type Ended, isFinal } from './ended.ts';
-import { GIVEN_UP, KEPT_MINUTES } from './given-up.ts';
+import { GIVEN_UP, givenUp, KEPT_MINUTES } from './given-up.ts';
 import { askForJobs } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { submitAgain } from './resubmit.ts';
@@ -30,7 +30,7 @@ export function createSubmitUnlaunched(): SubmitUnlaunched {
     if ((await newEnds(stateFolder(context))).some(isNews)) tries = TRIES;
     if (tries === 0) return;
     tries -= 1;
-    const told = (await context.ask(GIVEN_UP)).flatMap((answer) => jobAges.safeParse(answer).data ?? []);
+    const told = (await context.ask(GIVEN_UP)).flatMap((answer) => givenUp.safeParse(answer).data ?? []);
     if (told.length === 0) return;
     const { running, ended } = await askForJobs(context, KEPT_MS);
     const recorded = new Set((await readLost(stateFolder(context))).map(({ was }) => was));
