@@ -22,7 +22,7 @@ export interface Options {
  */
 export async function askAgent<T>({ paths }: Pick<Context, 'paths'>, path: string, moreMs = 0): Promise<T> {
   const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  return ask<T>(paths.socket, path, answerMs + moreMs * Math.max(1, answerMs / ANSWER_MS));
+  return ask<T>(paths.socket, path, answerMs + atPace(moreMs, answerMs));
 }
 
 /** Have the running agent do something: on a slow machine it takes longer in proportion. @throws as {@link order} */
@@ -33,7 +33,12 @@ export async function orderAgent<T>(
   timeoutMs = ORDER_MS,
 ): Promise<T> {
   const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  return order<T>(paths.socket, path, body, timeoutMs * Math.max(1, answerMs / ANSWER_MS));
+  return order<T>(paths.socket, path, body, atPace(timeoutMs, answerMs));
+}
+
+/** A limit grows with the time that the agent may take for an answer. */
+function atPace(ms: number, answerMs: number): number {
+  return ms * Math.max(1, answerMs / ANSWER_MS);
 }
 
 /**

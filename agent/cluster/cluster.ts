@@ -252,7 +252,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     joins = addresses;
   };
   const operations = createOrders({
-    ...{ store, paths, log, consensus, keys, departure, joinsChanged, again, slurm, k3s },
+    ...{ store, paths, log, consensus, keys, departure, joinsChanged, again, slurm, k3s, pace },
     etcd: client,
     drain: () => every.drain(stop),
     forceLeave: gossip.evict,

@@ -49,13 +49,8 @@ async function serve(t: TestContext, server: net.Server): Promise<number> {
   return (server.address() as net.AddressInfo).port;
 }
 
-function clientOf(
-  t: TestContext,
-  endpoints: readonly string[],
-  material: TlsMaterial = tls,
-  timeoutMs = 6_000,
-) {
-  const client = createEtcdClient({ endpoints: () => endpoints, tls: () => material, timeoutMs });
+function clientOf(t: TestContext, endpoints: readonly string[], material: TlsMaterial = tls) {
+  const client = createEtcdClient({ endpoints: () => endpoints, tls: () => material, timeoutMs: 6_000 });
   t.after(() => client.close());
   return client;
 }

@@ -3,7 +3,7 @@ import { hasSharedHomes } from '../accounts/homes.ts';
 import { loginPageOf } from '../accounts/login-link.ts';
 import type { AccountDeps } from '../accounts/orders.ts';
 import type { KeyHolder } from '../cluster-key/held-keys.ts';
-import { stepOf, USUAL } from '../config/steps.ts';
+import type { Step } from '../config/steps.ts';
 import type { ConsensusPart } from '../consensus/consensus.ts';
 import type { AfterRecovery } from '../consensus/recover.ts';
 import { describeSurvey, refuseWhereItLives } from '../consensus/survey.ts';
@@ -28,6 +28,7 @@ import { type Operations, QUORUM_MS, type RecoverWish } from './operations.ts';
 interface OrderDeps {
   readonly store: Store<Resources>;
   readonly etcd: EtcdClient;
+  readonly pace: () => Step;
   readonly paths: Paths;
   readonly log: Log;
   readonly consensus: ConsensusPart;
@@ -57,7 +58,7 @@ export function createOrders(deps: OrderDeps): Operations {
     clusterKey: () => store.get('clusterKey')?.current,
     consensus: () => store.get('consensus'),
     // A follower waits for up to twice the election timeout before it stands.
-    quorumMs: () => Math.max(QUORUM_MS, 3 * stepOf(store.get('timers')?.step ?? USUAL).electionMs),
+    quorumMs: () => Math.max(QUORUM_MS, 3 * deps.pace().electionMs),
     registry: () => store.get('registry'),
     reachedRotation: () => store.get('clusterKey')?.reached?.number,
     meshRange: () => store.get('facts')?.settings.settings?.mesh.range ?? '',
