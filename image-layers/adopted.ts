@@ -3,6 +3,8 @@
 /** Packages that every image has, and that a system may lack. */
 export const HOST_PACKAGES = [
   'ca-certificates',
+  // systemd-run waits for a unit only through it.
+  'dbus',
   'iproute2',
   'kmod',
   'netbase',

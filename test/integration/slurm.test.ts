@@ -14,6 +14,7 @@ import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { CRASH, FAULTS, POWER, signalSlurmd } from '../cluster/slurm/faults.ts';
 import { type Accepted, drained, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { upgradeSlurm } from '../cluster/slurm/newer-packages.ts';
+import { assertSubmittedAsUsers } from '../cluster/slurm/own-jobs.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventually } from '../cluster/waits.ts';
 import { depth, howMany } from '../depth.ts';
@@ -189,6 +190,9 @@ describe('SLURM on unconfigured machines', () => {
         }
       }),
   );
+
+  test('after a crash jobs are submitted again as their users, never as root', (t) =>
+    told(t, cluster, async () => assertSubmittedAsUsers(await holderOf(nodes(), ROLE), nodes())));
 
   test(`no job is lost when the controller or its machine crashes ${ROUNDS} times`, (t) =>
     told(t, cluster, async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { submissionIn } from './submission.ts';
+import { environmentAgain, submissionIn } from './submission.ts';
 import { environmentFile } from './testing/environment-file.ts';
 
 test('a job is resubmitted with the options of its user', () => {
@@ -17,7 +17,6 @@ test('a job is resubmitted with the options of its user', () => {
       '--comment=hi',
       '--cpus-per-task=2',
       '--dependency=afterany:10004',
-      '--gid=20001',
       '--mem=100M',
       '--job-name=my job+é%',
       '--nice=5',
@@ -26,12 +25,11 @@ test('a job is resubmitted with the options of its user', () => {
       '--requeue',
       '--output=/home/alice/out %j',
       '--time=10',
-      '--uid=20001',
       '--chdir=/home/alice',
       '--nodes=1-2',
     ],
     args: ['a', 'b c&d'],
-    user: 20001,
+    owner: { user: 20001, group: 20001 },
     name: 'my job+é%',
     isPart: false,
     array: '1-3%2',
@@ -60,4 +58,14 @@ test('a job that asked for graphics cards asks for them again', () => {
 test('a job accepted by another plugin is marked: its options are unknown', () => {
   assert.equal(submissionIn(environmentFile('HOME=/root'), new Map()), undefined);
   assert.equal(submissionIn(Buffer.alloc(0), new Map()), undefined);
+});
+
+test('a job is resubmitted with its own variables, and finds the controller by its address', () => {
+  const own = ['PATH=/opt/bin', 'SLURM_SUBMIT_DIR=/home/alice/a=b'];
+  const file = environmentFile(...own, 'SLURM_CONF=/gone', 'SBATCH_WAIT=1', 'CLUSTEROS_SUBMISSION=user_id=1');
+  assert.deepEqual(environmentAgain(submissionIn(file, new Map()) ?? assert.fail(), '10.42.0.1'), [
+    ...own,
+    'SLURM_CONF_SERVER=10.42.0.1',
+    'CLUSTEROS_SUBMISSION=from=/home/alice/a=b',
+  ]);
 });

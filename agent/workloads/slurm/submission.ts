@@ -4,6 +4,8 @@
  */
 
 const VARIABLE = 'CLUSTEROS_SUBMISSION';
+/** Starts the value of that variable on its way to the plugin; the folder of the first submission follows. */
+const FROM = 'from=';
 
 /** Fields of job_submit/lua (https://slurm.schedmd.com/job_submit_plugins.html) and the option of sbatch(1) for each. */
 const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = {
@@ -15,7 +17,6 @@ const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = 
   dependency: (value) => [`--dependency=${value}`],
   exc_nodes: (value) => [`--exclude=${value}`],
   features: (value) => [`--constraint=${value}`],
-  group_id: (value) => [`--gid=${value}`],
   licenses: (value) => [`--licenses=${value}`],
   mail_user: (value) => [`--mail-user=${value}`],
   mem_per_tres: (value) => [`--mem-per-gpu=${countIn(value)}M`],
@@ -41,10 +42,11 @@ const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = 
   tres_per_node: (value) => [`--gres=${value.replaceAll('gres/', '')}`],
   // The number of processors is also in cpus_per_task, and sbatch accepts it once.
   tres_per_task: (value) => cardsIn(value).map((cards) => `--tres-per-task=${cards}`),
-  user_id: (value) => [`--uid=${value}`],
   wckey: (value) => [`--wckey=${value}`],
   work_dir: (value) => [`--chdir=${value}`],
 };
+/** Set by slurmctld from the credential of sbatch. Every value is an id, also 65534. */
+const IDS = ['user_id', 'group_id'] as const;
 /** Two fields that make one option. */
 const NODES = ['min_nodes', 'max_nodes'] as const;
 const ARRAY = 'array_inx';
@@ -77,7 +79,9 @@ function slurm_job_submit(desc, parts, uid)
     return slurm.ERROR
   end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
-  local said = {}
+  local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
+  if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end
+  local said = { ${IDS.map((name) => `"${name}=" .. encode(desc.${name})`).join(', ')} }
   for _, name in ipairs(FIELDS) do
     local value = desc[name]
     if value ~= nil and not UNSET[tostring(value)] then said[#said + 1] = name .. "=" .. encode(value) end
@@ -100,11 +104,12 @@ return slurm.SUCCESS
 `;
 
 interface Submission {
-  /** Options of sbatch, with the user's ids. */
+  /** Options of sbatch. */
   readonly options: readonly string[];
   /** Of the script. */
   readonly args: readonly string[];
-  readonly user: number;
+  /** Undefined when the record lacks one of the two ids. */
+  readonly owner: { readonly user: number; readonly group: number } | undefined;
   readonly name: string;
   /** What is known is the first of several parts. */
   readonly isPart: boolean;
@@ -133,16 +138,31 @@ export function submissionIn(file: Buffer, numbers: ReadonlyMap<string, string>)
     return OPTIONS[name]?.(renewed) ?? [];
   });
   if (least) options.push(`--nodes=${least}${most ? `-${most}` : ''}`);
+  const [user, group] = IDS.map((name) => /^\d{1,10}$/.exec(said.get(name) ?? '')?.[0]);
   return {
     options,
     args: said.getAll('argument'),
-    user: Number(said.get('user_id')),
+    owner:
+      user === undefined || group === undefined ? undefined : { user: Number(user), group: Number(group) },
     name: said.get('name') ?? '',
     isPart: said.has(PART),
     array: said.get(ARRAY) ?? undefined,
     umask: /^SLURM_UMASK=(0?[0-7]{3})$/m.exec(environment.join('\n'))?.[1] ?? '022',
     environment: environment.filter((line) => line !== own),
   };
+}
+
+/**
+ * The environment of the sbatch that submits a job again, which passes it on to the job. sbatch sets SLURM_SUBMIT_DIR to
+ * its own folder; the plugin puts the first one back.
+ *
+ * @param controller its address, for a node where no slurmd has fetched the configuration
+ */
+export function environmentAgain({ environment }: Submission, controller: string): readonly string[] {
+  const from = environment.find((line) => line.startsWith('SLURM_SUBMIT_DIR='))?.replace(/^\w+=/, '') ?? '';
+  // The first names a file of another node, the last has sbatch wait for the end of the job.
+  const kept = environment.filter((line) => !/^(?:SLURM_CONF|SLURM_CONF_SERVER|SBATCH_WAIT)=/.test(line));
+  return [...kept, `SLURM_CONF_SERVER=${controller}`, `${VARIABLE}=${FROM}${from}`];
 }
 
 /** `afterok:17:18_3?afterany:20` with other numbers. */

@@ -95,7 +95,7 @@ export async function recover(
   await requeueUnsent(context, signal).catch((error) => expected(error, 'program.'));
   const numbers = new Map(before.flatMap(({ was, now }) => (now === undefined ? [] : [[was, now]])));
   const submit = async (script: LostScript): Promise<void> => {
-    const lost = await submitAgain(script, numbers, config, signal);
+    const lost = await submitAgain(script, numbers, context.address ?? '', signal);
     if (lost === undefined) return;
     // One that has failed meanwhile refuses nothing: its next start continues here.
     if (lost.now === undefined && !(await isUp(ask))) throw noAnswer();

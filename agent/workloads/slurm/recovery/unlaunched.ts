@@ -16,7 +16,7 @@ const TRIES = 3;
 /** Of the end of a job, from the line of its node: the log has whole seconds, and slurmd tries for half a minute. */
 const [EARLIEST_MS, LATEST_MS] = [-2_000, 35_000];
 
-type Context = Pick<RoleContext, 'ask' | 'paths'>;
+type Context = Pick<RoleContext, 'address' | 'ask' | 'paths'>;
 
 /** Call it again and again; it costs one `stat` while no job ends. @throws AgentError `program.timeout` */
 export type SubmitUnlaunched = (context: Context, signal: AbortSignal) => Promise<void>;
@@ -71,7 +71,7 @@ async function submitOnce(
   const folder = (await scriptsIn(state)).find((script) => script.job === (task?.array ?? job))?.folder;
   if (hasBegun || folder === undefined) return;
   const script = { job: was, folder, endedTasks: new Set<number>(), launched: { task: task?.index } };
-  const lost = await submitAgain(script, new Map(), config, signal);
+  const lost = await submitAgain(script, new Map(), context.address ?? '', signal);
   if (lost !== undefined) await recordLost(state, lost);
   if (lost?.now !== undefined) await handOver(was, lost.now, { config, signal });
 }
