@@ -13,10 +13,10 @@ net.ipv4.neigh.default.gc_thresh2 = 4096
 net.ipv4.neigh.default.gc_thresh3 = 8192
 `;
 
-/** What any node is: a kernel, a boot chain, a network, a clock, remote access, and growth on first boot. */
+/** What any node is: a kernel, a boot chain, name resolution, remote access, and growth on first boot. */
 export const base: Layer = {
   name: 'base',
-  summary: 'kernel, boot chain, network, clock, SSH and first boot',
+  summary: 'kernel, boot chain, name resolution, SSH and first boot',
   packages: {
     all: [
       'ca-certificates',
@@ -43,7 +43,6 @@ export const base: Layer = {
       'sudo',
       'systemd-resolved',
       'systemd-sysv',
-      'systemd-timesyncd',
       'tzdata',
       'udev',
       'zstd',
@@ -64,20 +63,6 @@ export const base: Layer = {
     // An empty file and not a missing one: systemd then makes an id, but does not ask the console for a locale.
     { path: '/etc/machine-id', mode: 0o444, text: '' },
     { path: '/etc/default/locale', mode: 0o644, text: 'LANG=C.UTF-8\n' },
-    {
-      path: '/etc/systemd/network/80-clusteros-ethernet.network',
-      mode: 0o644,
-      text: `# Every wired interface asks for an address. A seed's network-config comes first (10-cloud-init-*).
-[Match]
-Type=ether
-Kind=!*
-
-[Network]
-DHCP=yes
-IPv6AcceptRA=yes
-LinkLocalAddressing=yes
-`,
-    },
     {
       // The login there waits for its device, and never comes when a slow machine has found it after the usual 90 s.
       path: '/etc/systemd/system/dev-ttyS0.device.d/50-clusteros.conf',
@@ -147,11 +132,8 @@ PermitRootLogin no
     { unit: 'clusteros-state.service', state: 'enabled', wantedBy: 'local-fs.target' },
     { unit: 'clusteros-keep-identity.service', state: 'enabled', wantedBy: 'multi-user.target' },
     { unit: 'clusteros-keep-identity.path', state: 'enabled', wantedBy: 'multi-user.target' },
-    { unit: 'systemd-networkd.service', state: 'enabled', wantedBy: 'multi-user.target' },
     { unit: 'systemd-resolved.service', state: 'enabled', wantedBy: 'sysinit.target' },
     { unit: 'systemd-repart.service', state: 'enabled', wantedBy: 'sysinit.target' },
-    // A node without a cable must not wait for the network, nor count as degraded for it.
-    { unit: 'systemd-networkd-wait-online.service', state: 'masked' },
     // Host keys are ours: one type, made atomically.
     { unit: 'sshd-keygen.service', state: 'masked' },
     { unit: 'cloud-init-hotplugd.socket', state: 'masked' },

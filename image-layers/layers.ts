@@ -4,6 +4,7 @@ import { accounts } from './accounts.ts';
 import { HOST_PACKAGES, LEFT_TO_HOST } from './adopted.ts';
 import { agent } from './agent.ts';
 import { base } from './base.ts';
+import { clock } from './clock.ts';
 import { consensus } from './consensus.ts';
 import { container } from './container.ts';
 import { gateway } from './gateway.ts';
@@ -15,6 +16,7 @@ import { k3s } from './k3s.ts';
 import type { BaseName, Layer } from './layer.ts';
 import { mesh } from './mesh.ts';
 import { mpi } from './mpi.ts';
+import { network } from './network.ts';
 import { nodeMetrics } from './node-metrics.ts';
 import { roles } from './roles.ts';
 import { slurm } from './slurm.ts';
@@ -40,18 +42,18 @@ const NODE = [
 ] as const;
 
 /** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
-const METAL = [base, hardware, ...NODE] as const;
+const METAL = [base, network, clock, hardware, ...NODE] as const;
 
 /** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
 const LAYERS = {
-  qcow2: [base, virtual, ...NODE],
+  qcow2: [base, network, clock, virtual, ...NODE],
   // The same packages, so that both come from one tree.
-  docker: [base, virtual, ...NODE, container],
+  docker: [base, network, clock, virtual, ...NODE, container],
   usb: METAL,
   iso: METAL,
 } as const satisfies Record<string, readonly Layer[]>;
 
-export const ALL_LAYERS: readonly Layer[] = [base, virtual, hardware, ...NODE, container];
+export const ALL_LAYERS: readonly Layer[] = [base, network, clock, virtual, hardware, ...NODE, container];
 
 /** Layers that a definition may leave out. */
 const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub', 'job_logins'] as const;
@@ -81,4 +83,4 @@ export function adoptedLayers(
 }
 
 /** The environment of notebooks is made inside an image; name services and logins stay the decision of the machine. */
-const IMAGE_ONLY: readonly Layer[] = [base, virtual, accountTables, jupyterhub, jobLogins];
+const IMAGE_ONLY: readonly Layer[] = [base, network, clock, virtual, accountTables, jupyterhub, jobLogins];

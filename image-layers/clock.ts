@@ -1,0 +1,12 @@
+import type { Layer } from './layer.ts';
+
+/** munge needs clocks that agree. */
+export const clock: Layer = {
+  name: 'clock',
+  summary: 'time synchronisation',
+  packages: { all: ['systemd-timesyncd'] },
+  files: [],
+  links: [],
+  units: [],
+  removes: [],
+};
