@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { settingsSchema } from '../../agent/config/settings.ts';
-import { publicKey } from '../../agent/config/users.ts';
 import { K3S_RELEASE } from '../../image-layers/k3s.ts';
 import { BASE_NAMES } from '../../image-layers/layer.ts';
 import { smallestDisk } from '../../image-layers/state.ts';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
-import { networkSchema } from '../../settings/network-config.ts';
+import { fileSchema } from './file-schema.ts';
 import { TARGETS } from './plan.ts';
+import { seedSchema } from './seed-schema.ts';
 import { humanSize, sizeInBytes } from './size.ts';
 
 /**
@@ -18,13 +18,6 @@ const url = z
   .string()
   .regex(/^https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?$/, 'expected an http or https address, without a password')
   .transform((text) => text.replace(/\/+$/, ''));
-
-const hostName = z
-  .string()
-  .regex(
-    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    'expected a host name: lowercase letters, digits and dashes, 63 at most',
-  );
 
 const base = z.strictObject({
   name: z.enum(BASE_NAMES).optional().describe("Distribution and release. Default: the host's own family."),
@@ -43,41 +36,6 @@ const base = z.strictObject({
     .optional()
     .describe("Keyring that signs the archive, for mirrors that re-sign it. Default: the distribution's."),
 });
-
-const file = z
-  .strictObject({
-    path: z
-      .string()
-      .regex(
-        /^(\/(?!\.{1,2}(\/|$))[\w@%+=:,.-]+)+$/,
-        'expected an absolute path in the image, without . or ..',
-      )
-      .refine(
-        (path) => !/^\/(proc|sys|dev|run|tmp)\//.test(path),
-        'expected a path outside /proc /sys /dev /run /tmp',
-      )
-      .refine(
-        (path) => !/^\/(s?bin|lib(32|64|x32)?)\//.test(path),
-        'expected a path below /usr, to which /bin, /sbin and /lib are links',
-      )
-      .describe('Absolute path in the image.'),
-    mode: z
-      .string("expected four octal digits in quotes, such as '0644'")
-      .regex(/^0[0-7]{3}$/, "expected four octal digits in quotes, such as '0644'")
-      .default('0644')
-      .describe("Permission bits, in quotes: '0644'."),
-    text: z
-      .string()
-      .max(1 << 20, 'expected at most 1 MiB of text')
-      .optional()
-      .describe('The content.'),
-    source: z
-      .string()
-      .min(1)
-      .optional()
-      .describe('A file to copy, relative to this definition. UTF-8, 1 MiB at most.'),
-  })
-  .describe('A file, owned by root. No secrets: an image is not a safe place for them.');
 
 const archiveOfImages = /(^|\/)[\w.+-]+\.tar(\.(gz|zst|bz2|lz4))?$/;
 const EXPECTED_ARCHIVE =
@@ -120,37 +78,6 @@ const { name: _name, cluster: _cluster, users, ...agent } = settingsSchema.shape
 const node = z.strictObject({
   ...agent,
   consensus: agent.consensus.unwrap().omit({ bootstrap: true }).prefault({}),
-});
-
-const seed = z.strictObject({
-  hostname: hostName.optional().describe("Host name. Default: made from the machine's identity."),
-  user: z
-    .string()
-    .regex(/^[a-z_][a-z0-9_-]{0,30}$/, 'expected a user name: lowercase letters, digits, - and _')
-    .refine((name) => name !== 'root', 'expected a user other than root')
-    .default('clusteros')
-    .describe('Account for administrators; it may use sudo, and logs in with an SSH key only.'),
-  ssh_authorized_keys: z
-    .array(publicKey)
-    .default([])
-    .describe('Lines of authorized_keys: public keys that may log in.'),
-  network: z
-    .union([z.literal('dhcp'), networkSchema])
-    .default('dhcp')
-    .describe(
-      'dhcp on every wired interface, or a network-config of version 2, as far as cloud-init applies it.',
-    ),
-  timezone: z
-    .string()
-    .regex(/^[A-Z][\w+-]*(\/[\w+-]+){0,2}$/, 'expected a time zone such as Europe/Berlin')
-    .default('UTC')
-    .describe('Time zone of the node.'),
-  user_data: z
-    .enum(['once', 'always'])
-    .default('once')
-    .describe(
-      'Whether a node applies user-data only from its first seed (once) or also from later ones (always). With always, whoever can attach a volume and restart the node is root.',
-    ),
 });
 
 const definition = {
@@ -252,7 +179,7 @@ const definition = {
     .default([])
     .meta({ description: 'Additional packages of the base.', examples: [['htop']] }),
   files: z
-    .array(file)
+    .array(fileSchema)
     .default([])
     .meta({
       description: 'Additional files in the image.',
@@ -264,7 +191,7 @@ const definition = {
   users: users.describe(
     'First accounts of the cluster. Each is created once, and then belongs to node-agent user.',
   ),
-  seed: seed.prefault({}).describe('What clusteros-build seed writes to the seed of a node.'),
+  seed: seedSchema.prefault({}).describe('What clusteros-build seed writes to the seed of a node.'),
 };
 
 export const definitionSchema = z
