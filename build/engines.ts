@@ -6,7 +6,7 @@ import { TARGET_RECIPES } from './assemble/targets.ts';
 import type { Cache } from './cache.ts';
 import type { Plan } from './definition/plan.ts';
 import { OperatorError } from './errors.ts';
-import { which } from './host.ts';
+import { COMMAND, which } from './host.ts';
 import { buildWithPacker, type PackerOptions } from './render/engine.ts';
 import { machinePlan } from './render/machine-plan.ts';
 import { type PackagesTree, packagesTree } from './rootfs/packages.ts';
@@ -65,7 +65,7 @@ export async function requirePrograms(engine: Engine, plans: readonly Plan[]): P
     code: 'program.missing',
     exit: 'missing',
     message: `${missing.length === 1 ? 'a program is' : 'programs are'} not installed: ${missing.join(', ')}`,
-    fix: 'run: npx clusteros-build doctor --fix',
+    fix: `run: ${COMMAND} doctor --fix`,
   });
 }
 

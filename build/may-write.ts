@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { OperatorError } from './errors.ts';
 import { fileSystemName, isOfTheKernel } from './file-systems.ts';
-import { files, pasteable, places } from './host.ts';
+import { COMMAND, files, pasteable, places } from './host.ts';
 import { secretByName, secretIn } from './secrets.ts';
 
 export interface Intent {
@@ -111,7 +111,7 @@ async function assertPlace(file: string, { what }: Intent): Promise<void> {
       code: 'output.place',
       exit: 'storage',
       message: `${file} would be a file in memory: /dev is for devices${standing === 'nothing' ? ', and there is none with this name' : ''}`,
-      fix: 'choose a place on a disk; for a stick, plug it in and run: npx clusteros-build flash',
+      fix: `choose a place on a disk; for a stick, plug it in and run: ${COMMAND} flash`,
     });
   }
   if (!isOfTheKernel(kind)) return;

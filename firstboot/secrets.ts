@@ -1,7 +1,7 @@
 import { readKey } from '../agent/identity/cluster-key.ts';
 import { parseTokenFile, tokenText } from '../agent/identity/tokens.ts';
 import { OperatorError } from '../build/errors.ts';
-import { files } from '../build/host.ts';
+import { COMMAND, files } from '../build/host.ts';
 import { assertPrivate } from '../build/private-file.ts';
 import { type KeyFile, readKeyFile, readPublicKey } from '../settings/ssh-keys.ts';
 
@@ -16,7 +16,7 @@ export async function readClusterKey(file: string): Promise<string> {
     throw new OperatorError({
       code: 'key.missing',
       message: `there is no cluster key ${file}`,
-      fix: 'create one with npx clusteros-build init, pass another with --key, or omit it with --no-key',
+      fix: `create one with ${COMMAND} init, pass another with --key, or omit it with --no-key`,
     });
   }
   await assertPrivate(file, 'the cluster key', 'key.mode');
@@ -25,7 +25,7 @@ export async function readClusterKey(file: string): Promise<string> {
   throw new OperatorError({
     code: 'key.invalid',
     message: `${file} is not a cluster key: ${reason}`,
-    fix: 'create one with npx clusteros-build init, or with: openssl rand -base64 32',
+    fix: `create one with ${COMMAND} init, or with: openssl rand -base64 32`,
   });
 }
 

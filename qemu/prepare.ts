@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { OperatorError } from '../build/errors.ts';
-import { files, run } from '../build/host.ts';
+import { COMMAND, files, run } from '../build/host.ts';
 import type { DiskSpec, FirmwareKind, FlashFiles } from './argv.ts';
 import { chooseFirmware, DESCRIPTOR_FOLDERS } from './firmware.ts';
 
@@ -16,7 +16,7 @@ export async function makeOverlay(image: string, overlay: string, bytes?: number
       code: 'image.missing',
       exit: 'missing',
       message: `there is no image ${image}`,
-      fix: 'run: npx clusteros-build image',
+      fix: `run: ${COMMAND} image`,
     });
   }
   const absolute = path.resolve(image);
@@ -52,7 +52,7 @@ export async function prepareFlash(kind: FirmwareKind, folder: string): Promise<
       exit: 'missing',
       message: `no ${kind === 'secureboot' ? 'Secure Boot' : 'UEFI'} firmware for QEMU was found`,
       evidence: `looked for descriptors in ${DESCRIPTOR_FOLDERS.join(' and ')}`,
-      fix: 'run: npx clusteros-build doctor --fix (the package is ovmf)',
+      fix: `run: ${COMMAND} doctor --fix (the package is ovmf)`,
     });
   }
   const vars = path.join(folder, 'firmware-vars.fd');

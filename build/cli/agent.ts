@@ -1,5 +1,6 @@
 import * as path from 'node:path';
 import { openCache } from '../cache.ts';
+import { COMMAND } from '../host.ts';
 import { outputFile } from '../may-write.ts';
 import { agentProgram } from '../pipeline.ts';
 import { assertMayWriteProgram, writeProgram } from '../program-file.ts';
@@ -16,7 +17,7 @@ export const registerAgent: Register = (program, context) => {
       'after',
       `
 Example:
-  npx clusteros-build agent && dist/node-agent --help
+  ${COMMAND} agent && dist/node-agent --help
 `,
     )
     .action(async ({ output, force }: { readonly output: string; readonly force?: boolean }) => {

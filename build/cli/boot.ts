@@ -24,7 +24,7 @@ import { seconds } from '../../qemu/wait.ts';
 import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
-import { clock, files, pasteable, thisMachine, tryRun } from '../host.ts';
+import { COMMAND, clock, files, pasteable, thisMachine, tryRun } from '../host.ts';
 import { assertMayFill } from '../may-write.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
@@ -70,10 +70,10 @@ Without a terminal, or with --json, the machines run until Ctrl-C. The image is 
 the machines write is discarded at the end, unless --keep is given.
 
 Examples:
-  npx clusteros-build boot
-  npx clusteros-build boot --firmware secureboot --console
-  npx clusteros-build boot --nodes 3 --keep lab
-  npx clusteros-build boot --run 'sudo node-agent status'
+  ${COMMAND} boot
+  ${COMMAND} boot --firmware secureboot --console
+  ${COMMAND} boot --nodes 3 --keep lab
+  ${COMMAND} boot --run 'sudo node-agent status'
 `,
     )
     .action((flags: BootFlags) => boot(context, flags));
@@ -264,6 +264,6 @@ async function newestImage(): Promise<string> {
     code: 'image.missing',
     exit: 'missing',
     message: `there is no image in ${path.resolve(OUTPUT_FOLDER)}`,
-    fix: 'build one: npx clusteros-build image; or name one with --image',
+    fix: `build one: ${COMMAND} image; or name one with --image`,
   });
 }

@@ -3,7 +3,7 @@ import { runChecks } from '../docker/checks/run-checks.ts';
 import { CHECKS, checksNamed, GROUPS } from '../docker/checks/table.ts';
 import { findEngine } from '../docker/engine.ts';
 import { OperatorError } from '../errors.ts';
-import { thisMachine } from '../host.ts';
+import { COMMAND, thisMachine } from '../host.ts';
 import { named } from './cluster-name.ts';
 import { countOf, progressLine, reportAsJson, reportAsText } from './cluster-test-view.ts';
 import type { Context } from './context.ts';
@@ -33,11 +33,11 @@ For --only:
   one check   its id: wireguard.node1, cluster.election; failures and --json show it
 
 Examples:
-  npx clusteros-build cluster test
-  npx clusteros-build cluster test --only node3
-  npx clusteros-build cluster test --only slurm
-  npx clusteros-build cluster test --only cluster.election
-  npx clusteros-build --json cluster test
+  ${COMMAND} cluster test
+  ${COMMAND} cluster test --only node3
+  ${COMMAND} cluster test --only slurm
+  ${COMMAND} cluster test --only cluster.election
+  ${COMMAND} --json cluster test
 `,
     )
     .action((flags: TestFlags) => test(context, flags));

@@ -8,7 +8,7 @@ import { findImage, OWN_TAG } from '../docker/image.ts';
 import { assertRunsPods } from '../docker/pods.ts';
 import { addressOf, DEFAULT_SUBNET, MOST_NODES, type QuickCluster } from '../docker/spec.ts';
 import { prepareSeed, seedFolderOf, stateFolderOf } from '../docker/state.ts';
-import { clock, files, pasteable, thisMachine } from '../host.ts';
+import { COMMAND, clock, files, pasteable, thisMachine } from '../host.ts';
 import { assertMayWrite, isMarked, marked, outputFile, writeOutput } from '../may-write.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import { named } from './cluster-name.ts';
@@ -44,10 +44,10 @@ export function addClusterUp(family: Command, context: Context): void {
 Run it again to start stopped nodes and add missing ones, such as --nodes 7 after --nodes 5.
 
 Examples:
-  npx clusteros-build cluster up
-  npx clusteros-build cluster up --nodes 3 --key cluster.key
-  npx clusteros-build cluster up --nodes 3 --k3s
-  npx clusteros-build cluster up --name other --subnet 10.91.0.0/16 --env CLUSTEROS_LOG_LEVEL=debug
+  ${COMMAND} cluster up
+  ${COMMAND} cluster up --nodes 3 --key cluster.key
+  ${COMMAND} cluster up --nodes 3 --k3s
+  ${COMMAND} cluster up --name other --subnet 10.91.0.0/16 --env CLUSTEROS_LOG_LEVEL=debug
 `,
     )
     .action((flags: UpFlags) => up(context, flags));
@@ -108,7 +108,7 @@ async function up(context: Context, flags: UpFlags): Promise<void> {
       ...nodes.map(({ name, address, container }) => `${name.padEnd(8)} ${address.padEnd(12)} ${container}`),
       '',
       `${flags.wait ? 'The cluster is ready' : 'Started'} after ${seconds} s.`,
-      'next     npx clusteros-build cluster status; npx clusteros-build cluster shell',
+      `next     ${COMMAND} cluster status; ${COMMAND} cluster shell`,
     ].join('\n'),
   );
 }

@@ -3,7 +3,7 @@ import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import { askAll, chooseNode, listNodes, noCluster, removeCluster } from '../docker/cluster.ts';
 import { type Engine, findEngine } from '../docker/engine.ts';
 import { stateFolderOf } from '../docker/state.ts';
-import { files, thisMachine } from '../host.ts';
+import { COMMAND, files, thisMachine } from '../host.ts';
 import { named } from './cluster-name.ts';
 import { addClusterTest } from './cluster-test.ts';
 import { addClusterUp } from './cluster-up.ts';
@@ -24,14 +24,14 @@ export const registerCluster: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build image --target docker       once: build the image for the nodes
-  npx clusteros-build cluster up                  five nodes, node1 at 10.90.0.10
-  npx clusteros-build cluster status
-  npx clusteros-build cluster test                run 56 checks
-  npx clusteros-build cluster shell node2
-  npx clusteros-build cluster exec node1 -- node-agent members
-  npx clusteros-build cluster stop node3          turn it on again with: start node3
-  npx clusteros-build cluster clean               removes everything, including the key
+  ${COMMAND} image --target docker       once: build the image for the nodes
+  ${COMMAND} cluster up                  five nodes, node1 at 10.90.0.10
+  ${COMMAND} cluster status
+  ${COMMAND} cluster test                run 56 checks
+  ${COMMAND} cluster shell node2
+  ${COMMAND} cluster exec node1 -- node-agent members
+  ${COMMAND} cluster stop node3          turn it on again with: start node3
+  ${COMMAND} cluster clean               removes everything, including the key
 `,
     );
   addClusterUp(family, context);

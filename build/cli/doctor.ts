@@ -7,7 +7,7 @@ import { humanSize } from '../definition/size.ts';
 import { type PodsVerdict, probePods } from '../doctor/pods.ts';
 import { type ProgramReport, reportPrograms } from '../doctor/programs.ts';
 import { OperatorError } from '../errors.ts';
-import { files } from '../host.ts';
+import { COMMAND, files } from '../host.ts';
 import { probeNamespaces } from '../rootfs/namespaces.ts';
 import type { Context, Register } from './context.ts';
 
@@ -103,7 +103,7 @@ export function reportAsText(report: DoctorReport): string {
     bytes < enough ? ` (low: ${humanSize(enough)} or more is recommended)` : '';
   const lacks = report.programs.some(({ present, required }) => required && !present);
   const verdicts = [
-    ...(lacks ? ['programs are missing; run: npx clusteros-build doctor --fix'] : []),
+    ...(lacks ? [`programs are missing; run: ${COMMAND} doctor --fix`] : []),
     ...(report.mayBuild.ok ? [] : [`this machine cannot build images; fix: ${report.mayBuild.fix}`]),
   ];
   const verdict = verdicts.length === 0 ? 'this machine has everything it needs' : verdicts.join('\n');

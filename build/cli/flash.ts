@@ -18,7 +18,7 @@ import {
 import { type FlashOptions, flash } from '../flash/flash.ts';
 import { assertSeedExists, assertTakesSeed, putSeed } from '../flash/seed-onto.ts';
 import { besides, openSource } from '../flash/source.ts';
-import { blockDevice, clock, files, pasteable, places, run, thisMachine } from '../host.ts';
+import { blockDevice, COMMAND, clock, files, pasteable, places, run, thisMachine } from '../host.ts';
 import type { Progress } from '../progress.ts';
 import { readPublicKey } from '../trust/sign-key.ts';
 import { type Finding, folderOf, isSound, verifyFolder } from '../trust/verify.ts';
@@ -55,8 +55,8 @@ export const registerFlash: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build flash
-  sudo npx clusteros-build flash /dev/sdb dist/clusteros-debian-13-amd64-usb/clusteros.img.zst --seed seed.img
+  ${COMMAND} flash
+  sudo ${COMMAND} flash /dev/sdb dist/clusteros-debian-13-amd64-usb/clusteros.img.zst --seed seed.img
 
 Flashing erases the device. If it holds data, confirm by typing its serial, or pass --wipe SERIAL.
 A device that is mounted or that this system runs from is always refused.
@@ -80,7 +80,7 @@ async function runFlash(
     throw new OperatorError({
       code: 'usage',
       message: 'no image given',
-      fix: `npx clusteros-build flash ${device} <image.img.zst>`,
+      fix: `${COMMAND} flash ${device} <image.img.zst>`,
     });
   }
   context.stopWithin(STOP_MS);
@@ -202,7 +202,7 @@ function list(context: Context, disks: readonly Disk[], rules: FlashRules): void
     const next =
       first === undefined
         ? 'No device is suggested: each is large and holds data. Plug in a stick.'
-        : `Flash one: npx clusteros-build flash ${first.path} <image>${wipe}`;
+        : `Flash one: ${COMMAND} flash ${first.path} <image>${wipe}`;
     return `${deviceTable(usable, rules)}\n\n${next}`;
   });
 }

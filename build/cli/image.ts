@@ -4,7 +4,7 @@ import type { PlanFlags } from '../definition/make-plan.ts';
 import { humanSize } from '../definition/size.ts';
 import { ENGINES, engineNamed } from '../engines.ts';
 import { type BuildEvent, eventProgress } from '../events.ts';
-import { clock } from '../host.ts';
+import { COMMAND, clock } from '../host.ts';
 import { type BuiltImage, buildImages } from '../pipeline.ts';
 import type { Progress } from '../progress.ts';
 import { readSignKey } from '../trust/sign-key.ts';
@@ -31,12 +31,12 @@ export const registerImage: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build image                       debian-13 or ubuntu-24.04, whichever matches this machine
-  npx clusteros-build image --base debian-12
-  npx clusteros-build image --target docker       for docker load; --target qcow2,docker makes both
-  npx clusteros-build image --mirror http://mirror.lab.example/debian
-  npx clusteros-build image --sign-key release.key
-  npx clusteros-build image --json | jq -r 'select(.event == "artifact") | .file'
+  ${COMMAND} image                       debian-13 or ubuntu-24.04, whichever matches this machine
+  ${COMMAND} image --base debian-12
+  ${COMMAND} image --target docker       for docker load; --target qcow2,docker makes both
+  ${COMMAND} image --mirror http://mirror.lab.example/debian
+  ${COMMAND} image --sign-key release.key
+  ${COMMAND} image --json | jq -r 'select(.event == "artifact") | .file'
 
 The artifact is dist/<name>-<base>-<arch>/<name>-<base>-<arch>.qcow2, with its bill of materials (.spdx.json),
 SHA256SUMS and manifest.json next to it. Each other target has its own folder, such as
@@ -101,7 +101,7 @@ sha256   ${sha256}`,
 
 /** What one does with a fresh artifact. */
 const NEXT: Readonly<Partial<Record<string, (image: string) => string>>> = {
-  qcow2: () => 'npx clusteros-build boot       start it in a virtual machine and get a shell',
-  docker: (image) => `npx clusteros-build cluster up --image ${image}       five nodes under Docker`,
-  usb: (image) => `sudo npx clusteros-build flash DEVICE ${image}       onto a USB stick`,
+  qcow2: () => `${COMMAND} boot       start it in a virtual machine and get a shell`,
+  docker: (image) => `${COMMAND} cluster up --image ${image}       five nodes under Docker`,
+  usb: (image) => `sudo ${COMMAND} flash DEVICE ${image}       onto a USB stick`,
 };

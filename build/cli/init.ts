@@ -7,7 +7,7 @@ import { DEFINITION_NAME, loadDefinition } from '../definition/load.ts';
 import { definitionTemplate } from '../definition/template.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName, MODELESS_FIX } from '../file-systems.ts';
-import { files, pasteable, places } from '../host.ts';
+import { COMMAND, files, pasteable, places } from '../host.ts';
 import { assertMayFill, assertMayWrite, writeOutput } from '../may-write.ts';
 import type { Register } from './context.ts';
 import { SCHEMA_FILE } from './schema.ts';
@@ -206,8 +206,8 @@ function resultAsText({ folder, written, kept }: InitResult, dir: string): strin
     '',
     `Whoever has the cluster key (${KEY_NAME}) can join the cluster: keep it safe and out of every repository.`,
     'Next:',
-    `  npx clusteros-build plan${where}`,
-    `  npx clusteros-build image${where}`,
-    `  npx clusteros-build seed${where} --ssh-key ~/.ssh/id_ed25519.pub     for a seed that lets you log in`,
+    `  ${COMMAND} plan${where}`,
+    `  ${COMMAND} image${where}`,
+    `  ${COMMAND} seed${where} --ssh-key ~/.ssh/id_ed25519.pub     for a seed that lets you log in`,
   ].join('\n');
 }

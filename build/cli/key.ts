@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { pasteable } from '../host.ts';
+import { COMMAND, pasteable } from '../host.ts';
 import { keyName, publicKeyText } from '../trust/minisign.ts';
 import { createSignKey } from '../trust/sign-key.ts';
 import type { Register } from './context.ts';
@@ -19,7 +19,7 @@ name. Its mode is 0600, and it is refused if others can read it. Keep it out of 
 Both files are in minisign format.
 
 Example:
-  npx clusteros-build sign-key create ~/release.key
+  ${COMMAND} sign-key create ~/release.key
 `,
     )
     .action(async (file: string = SIGN_KEY_NAME) => {
@@ -31,7 +31,7 @@ Example:
           `wrote ${made.file}: the secret key, with NO passphrase; keep it safe`,
           `wrote ${made.public}: the public key, which checks signatures; share it`,
           '',
-          `next     npx clusteros-build sign dist/<artifact> ${pasteable(['--sign-key', file])}`,
+          `next     ${COMMAND} sign dist/<artifact> ${pasteable(['--sign-key', file])}`,
           `         minisign -V -P ${line} -m SHA256SUMS        on any machine`,
         ].join('\n'),
       );

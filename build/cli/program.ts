@@ -8,7 +8,7 @@ import {
   exitCodeOf,
   OperatorError,
 } from '../errors.ts';
-import { clock, interrupted } from '../host.ts';
+import { COMMAND, clock, interrupted } from '../host.ts';
 import { showSteps, silentProgress } from '../progress.ts';
 import { secretIn } from '../secrets.ts';
 import { registerAgent } from './agent.ts';
@@ -166,7 +166,7 @@ function errorOf(thrown: unknown, signal: AbortSignal): unknown {
       thrown.code === 'commander.help'
         ? 'no command given'
         : `${message}${hints.length > 0 ? ` ${hints.join(' ')}` : ''}`,
-    fix: 'see: npx clusteros-build --help',
+    fix: `see: ${COMMAND} --help`,
   });
 }
 
@@ -186,9 +186,9 @@ function helpEpilogue(): string {
   );
   return `
 Examples:
-  npx clusteros-build init mycluster            write a definition and a cluster key
-  npx clusteros-build plan                      show what would be built
-  npx clusteros-build doctor --fix              install missing programs
+  ${COMMAND} init mycluster            write a definition and a cluster key
+  ${COMMAND} plan                      show what would be built
+  ${COMMAND} doctor --fix              install missing programs
 
 Exit codes:
 ${codes.join('\n')}

@@ -2,7 +2,7 @@ import * as path from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { openCache } from '../cache.ts';
 import type { PlanFlags } from '../definition/make-plan.ts';
-import { files } from '../host.ts';
+import { COMMAND, files } from '../host.ts';
 import { agentProgram, buildImages } from '../pipeline.ts';
 import { assertMayRelease, changesOf, publishRelease } from '../release.ts';
 import { readSignKey } from '../trust/sign-key.ts';
@@ -30,8 +30,8 @@ export const registerRelease: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build release --sign-key release.key
-  npx clusteros-build verify dist/release --key release.pub
+  ${COMMAND} release --sign-key release.key
+  ${COMMAND} verify dist/release --key release.pub
 
 The folder holds the artifacts with their SBOMs and manifests, the node agent alone, the section of the changelog,
 SHA256SUMS and its signature. It appears when all of it is complete and verified.

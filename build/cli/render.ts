@@ -4,7 +4,7 @@ import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { makePlan } from '../definition/make-plan.ts';
 import type { Plan } from '../definition/plan.ts';
-import { files } from '../host.ts';
+import { COMMAND, files } from '../host.ts';
 import { buildImage } from '../pipeline.ts';
 import { type BaseImage, basePlan, LOCAL_BASE } from '../render/base-image.ts';
 import { renderFolder } from '../render/folder.ts';
@@ -38,8 +38,8 @@ export const registerRender: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build render --with-base && dist/packer/build.sh
-  npx clusteros-build render --base ubuntu-24.04 --out packer --packer-version 1.11
+  ${COMMAND} render --with-base && dist/packer/build.sh
+  ${COMMAND} render --base ubuntu-24.04 --out packer --packer-version 1.11
 `,
     )
     .action((flags: RenderFlags) => render(context, flags));

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import { loadDefinition } from '../definition/load.ts';
-import { clock } from '../host.ts';
+import { COMMAND, clock } from '../host.ts';
 import { FACTS_SCRIPT, factsIn } from '../rollout/facts.ts';
 import { groupedOutputs } from '../rollout/outputs.ts';
 import { notesOn, prospectOf } from '../rollout/readiness.ts';
@@ -24,13 +24,13 @@ export const registerRollout: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build rollout check                          show the machines; changes nothing
-  npx clusteros-build rollout run -- uname -r                run a command on all of them
-  npx clusteros-build rollout run --only rack-1 --root -- apt-get update
-  npx clusteros-build rollout status                         show the nodes and their cluster
-  npx clusteros-build rollout settings node.yaml --only rack-1
-  npx clusteros-build rollout adopt --check                  show what would make them nodes
-  npx clusteros-build rollout install lab.iso --check        show which disk the image would replace
+  ${COMMAND} rollout check                          show the machines; changes nothing
+  ${COMMAND} rollout run -- uname -r                run a command on all of them
+  ${COMMAND} rollout run --only rack-1 --root -- apt-get update
+  ${COMMAND} rollout status                         show the nodes and their cluster
+  ${COMMAND} rollout settings node.yaml --only rack-1
+  ${COMMAND} rollout adopt --check                  show what would make them nodes
+  ${COMMAND} rollout install lab.iso --check        show which disk the image would replace
 
 docs/machines.md shows how to write machines.yaml.
 `,

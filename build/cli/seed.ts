@@ -9,7 +9,7 @@ import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName } from '../file-systems.ts';
-import { pasteable, places } from '../host.ts';
+import { COMMAND, pasteable, places } from '../host.ts';
 import { assertMayWrite, outputFile } from '../may-write.ts';
 import type { Context, Register } from './context.ts';
 
@@ -59,9 +59,9 @@ export const registerSeed: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build seed --ssh-key ~/.ssh/id_ed25519.pub
-  npx clusteros-build seed --format fat --expect 3 --join 192.168.1.10
-  npx clusteros-build seed --token token.txt --output more-machines.iso
+  ${COMMAND} seed --ssh-key ~/.ssh/id_ed25519.pub
+  ${COMMAND} seed --format fat --expect 3 --join 192.168.1.10
+  ${COMMAND} seed --token token.txt --output more-machines.iso
 `,
     )
     .action((flags: SeedFlags) => seed(context, flags));
@@ -165,7 +165,7 @@ export function assertSeed(input: SeedInput, inFiles: readonly string[] = []): v
     code: 'seed.invalid',
     message: `${mistakes.length === 1 ? 'one mistake' : `${mistakes.length} mistakes`} in the values for the seed`,
     evidence: mistakes.join('\n'),
-    fix: 'correct the flag or the definition (see: npx clusteros-build seed --help)',
+    fix: `correct the flag or the definition (see: ${COMMAND} seed --help)`,
   });
 }
 
@@ -192,6 +192,6 @@ function resultAsText(output: string, input: SeedInput): string {
     'Attach it as a second drive; machines find it by its label CIDATA:',
     `  QEMU     ${pasteable(['-drive', `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,readonly=on`])}`,
     `  libvirt  virt-install ... ${pasteable(['--disk', `path=${output},readonly=on`])}`,
-    `  metal    sudo npx clusteros-build flash DEVICE ${pasteable([file])}       onto a second stick`,
+    `  metal    sudo ${COMMAND} flash DEVICE ${pasteable([file])}       onto a second stick`,
   ].join('\n');
 }

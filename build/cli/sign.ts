@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import { OperatorError } from '../errors.ts';
-import { files } from '../host.ts';
+import { COMMAND, files } from '../host.ts';
 import { MANIFEST } from '../trust/checksums.ts';
 import { keyName } from '../trust/minisign.ts';
 import { sealFolder, signList } from '../trust/seal.ts';
@@ -18,7 +18,7 @@ export const registerSign: Register = (program, context) => {
       'after',
       `
 Example:
-  npx clusteros-build sign dist/clusteros-debian-13-amd64 --sign-key ~/release.key
+  ${COMMAND} sign dist/clusteros-debian-13-amd64 --sign-key ~/release.key
 `,
     )
     .action((folder: string, flags: { readonly signKey: string }) => sign(context, folder, flags));
@@ -37,7 +37,7 @@ async function sign(context: Context, named: string, flags: { readonly signKey: 
         .filter(({ state }) => state === 'failed' || state === 'missing')
         .map(findingLine)
         .join('\n'),
-      fix: 'build it again: npx clusteros-build image',
+      fix: `build it again: ${COMMAND} image`,
     });
   }
   const isRelease = !(await files.exists(path.join(folder, MANIFEST)));

@@ -6,7 +6,7 @@ import { loadDefinition } from '../definition/load.ts';
 import { makePlan } from '../definition/make-plan.ts';
 import { engineNamed } from '../engines.ts';
 import { type ExitName, OperatorError } from '../errors.ts';
-import { files, thisMachine } from '../host.ts';
+import { COMMAND, files, thisMachine } from '../host.ts';
 import { buildImage } from '../pipeline.ts';
 import { MANIFEST } from '../trust/checksums.ts';
 import { type ManifestView, viewManifest } from '../trust/manifest-view.ts';
@@ -42,8 +42,8 @@ export const registerVerify: Register = (program, context) => {
       'after',
       `
 Examples:
-  npx clusteros-build verify dist/clusteros-debian-13-amd64 --key release.pub
-  npx clusteros-build verify clusteros-debian-13-amd64.qcow2 --rebuild --definition cluster.yaml
+  ${COMMAND} verify dist/clusteros-debian-13-amd64 --key release.pub
+  ${COMMAND} verify clusteros-debian-13-amd64.qcow2 --rebuild --definition cluster.yaml
 
 Without --key, it finds damage but not tampering: whoever can change an artifact can change its digests too.
 

@@ -5,7 +5,7 @@ import { saidOfNetwork } from '../../settings/network-config.ts';
 import { readText } from '../../settings/text.ts';
 import { readYaml } from '../../settings/yaml.ts';
 import { OperatorError } from '../errors.ts';
-import { files, places } from '../host.ts';
+import { COMMAND, files, places } from '../host.ts';
 import { secretByName, secretIn } from '../secrets.ts';
 import { crossChecks } from './cross-checks.ts';
 import type { DefinedFile, Definition } from './definition.ts';
@@ -17,8 +17,8 @@ export const DEFINITION_NAME = 'cluster.yaml';
 const LARGEST_SOURCE = 1 << 20;
 const DEFINITION = {
   name: 'definition',
-  create: 'pass another file with --definition, or create one: npx clusteros-build init',
-  manual: 'npx clusteros-build schema',
+  create: `pass another file with --definition, or create one: ${COMMAND} init`,
+  manual: `${COMMAND} schema`,
 } as const;
 
 /**

@@ -1,6 +1,6 @@
 /** The quick cluster as the engine has it: found by labels, brought up, taken away. */
 import { OperatorError } from '../errors.ts';
-import { clock } from '../host.ts';
+import { COMMAND, clock } from '../host.ts';
 import { type AgentStatus, agentStatus, areApart, lacking, lackingPods } from './agents.ts';
 import { networkArgv, nodeCommands } from './argv.ts';
 import type { Engine } from './engine.ts';
@@ -64,7 +64,7 @@ export function noCluster(cluster: string): OperatorError {
     code: 'docker.no-cluster',
     exit: 'missing',
     message: `there is no quick cluster ${cluster} under this Docker engine`,
-    fix: 'start one: npx clusteros-build cluster up',
+    fix: `start one: ${COMMAND} cluster up`,
   });
 }
 
@@ -111,8 +111,7 @@ export async function bringUp(
 /** What is taken away after a Ctrl-C must not be stopped by it. */
 const NOT_STOPPED = { signal: undefined } as const;
 
-const LOOK_AT_THEM =
-  'they keep trying; see: npx clusteros-build cluster status; npx clusteros-build cluster logs';
+const LOOK_AT_THEM = `they keep trying; see: ${COMMAND} cluster status; ${COMMAND} cluster logs`;
 const HEAR_EACH_OTHER =
   "the nodes cannot reach each other: the host's firewall drops traffic between containers (sudo iptables -S FORWARD); allow it, or restart the Docker engine, which restores its rules";
 

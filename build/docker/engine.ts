@@ -1,6 +1,6 @@
 /** A thin speaker to the docker command line: argument arrays, and errors in the operator's words. */
 import { OperatorError } from '../errors.ts';
-import { pasteable, type RunOptions, type RunResult, run, tryRun, which } from '../host.ts';
+import { COMMAND, pasteable, type RunOptions, type RunResult, run, tryRun, which } from '../host.ts';
 
 /** Variables of the operator's that say which engine to use. */
 const PASSED_ON = [
@@ -78,7 +78,7 @@ function podmanRefused(evidence: string): OperatorError {
     exit: 'missing',
     message: 'this is Podman, but a quick cluster needs Docker',
     evidence,
-    fix: 'install Docker (sudo apt-get install docker.io, instead of podman-docker), or point DOCKER_HOST to a Docker engine; for nodes without Docker: npx clusteros-build boot --nodes 3',
+    fix: `install Docker (sudo apt-get install docker.io, instead of podman-docker), or point DOCKER_HOST to a Docker engine; for nodes without Docker: ${COMMAND} boot --nodes 3`,
   });
 }
 

@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { TARGET_RECIPES } from '../assemble/targets.ts';
 import { OperatorError } from '../errors.ts';
-import { files } from '../host.ts';
+import { COMMAND, files } from '../host.ts';
 import type { Engine } from './engine.ts';
 
 /** What `image --target docker` is called after docker load. */
@@ -38,7 +38,7 @@ function noImage(message: string): OperatorError {
     code: 'docker.no-image',
     exit: 'missing',
     message,
-    fix: 'build one: npx clusteros-build image --target docker',
+    fix: `build one: ${COMMAND} image --target docker`,
   });
 }
 

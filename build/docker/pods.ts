@@ -3,6 +3,7 @@
 import { K3S_FOLDER } from '../../image-layers/k3s-files.ts';
 import { judgePods, TRIAL } from '../doctor/pods.ts';
 import { OperatorError } from '../errors.ts';
+import { COMMAND } from '../host.ts';
 import { trialArgv } from './argv.ts';
 import type { Engine } from './engine.ts';
 
@@ -14,7 +15,7 @@ export async function assertRunsPods(engine: Engine, image: string): Promise<voi
       code: 'docker.no-k3s',
       exit: 'missing',
       message: 'this image has no k3s',
-      fix: 'set layers: {k3s: true} in cluster.yaml, and build it again: npx clusteros-build image --target docker',
+      fix: `set layers: {k3s: true} in cluster.yaml, and build it again: ${COMMAND} image --target docker`,
     });
   }
   const { ok, reason, fix } = judgePods(stdout);

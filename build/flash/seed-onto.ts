@@ -5,7 +5,7 @@ import { type Partition, readTable } from '../../agent/media/gpt.ts';
 import { writeChecked } from '../../agent/media/ranges.ts';
 import { CLOUD_FILES, entryOf, SEED_FOLDER } from '../../agent/seed/names.ts';
 import { OperatorError } from '../errors.ts';
-import { files, run } from '../host.ts';
+import { COMMAND, files, run } from '../host.ts';
 import { readerOf } from './source.ts';
 
 const MTOOLS = { MTOOLSRC: '/dev/null', MTOOLS_SKIP_CHECK: '1' };
@@ -126,14 +126,14 @@ export async function assertSeedExists(seed: string): Promise<void> {
     throw new OperatorError({
       code: 'flash.seed',
       message: `${seed} is not a seed: expected a FAT or ISO 9660 volume`,
-      fix: 'create one: npx clusteros-build seed --format fat; or pass a folder with its files',
+      fix: `create one: ${COMMAND} seed --format fat; or pass a folder with its files`,
     });
   }
   if (inside !== undefined && inside.length > 0 && !isSeed(inside)) {
     throw new OperatorError({
       code: 'flash.seed',
       message: `the folder ${seed} is not a seed: it contains neither a folder ${SEED_FOLDER} nor user-data`,
-      fix: 'pass the folder that contains them, or create a volume: npx clusteros-build seed --format fat',
+      fix: `pass the folder that contains them, or create a volume: ${COMMAND} seed --format fat`,
     });
   }
   if (status !== undefined && (inside === undefined || inside.length > 0)) return;
@@ -141,6 +141,6 @@ export async function assertSeedExists(seed: string): Promise<void> {
     code: 'flash.seed',
     exit: 'missing',
     message: status === undefined ? `there is no seed ${seed}` : `the folder ${seed} is empty`,
-    fix: 'create one: npx clusteros-build seed --format fat',
+    fix: `create one: ${COMMAND} seed --format fat`,
   });
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { BlockMap, BlockRange, BlockSource } from '../../agent/media/block-map.ts';
 import { OperatorError } from '../errors.ts';
-import { files, imageStream, pasteable } from '../host.ts';
+import { COMMAND, files, imageStream, pasteable } from '../host.ts';
 import { readBmap } from './bmap.ts';
 
 export interface FlashSource extends BlockSource {
@@ -25,7 +25,7 @@ export async function openSource(image: string, named: string | false | undefine
       code: 'flash.image',
       exit: 'missing',
       message: `there is no image ${image}`,
-      fix: 'build one: npx clusteros-build image --target usb',
+      fix: `build one: ${COMMAND} image --target usb`,
     });
   }
   await assertPlain(image);
@@ -163,7 +163,7 @@ function damaged(image: string, cause: unknown): OperatorError {
     code: 'flash.damaged',
     exit: 'storage',
     message: `the image ${image} is damaged: it cannot be decompressed`,
-    fix: 'download or build it again, and check it with: npx clusteros-build verify',
+    fix: `download or build it again, and check it with: ${COMMAND} verify`,
     cause,
   });
 }

@@ -1,6 +1,7 @@
 import type { Writable } from 'node:stream';
 import { execa } from 'execa';
 import { OperatorError } from '../errors.ts';
+import { COMMAND } from './command-name.ts';
 
 export interface RunOptions {
   readonly cwd?: string;
@@ -108,7 +109,7 @@ export async function tryRun(argv: readonly string[], options: RunOptions = {}):
       code: 'program.missing',
       exit: 'missing',
       message: `the program ${program} is not installed`,
-      fix: 'run: npx clusteros-build doctor --fix',
+      fix: `run: ${COMMAND} doctor --fix`,
       cause: result,
     });
   }

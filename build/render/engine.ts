@@ -8,7 +8,7 @@ import * as path from 'node:path';
 import { type Cache, keyOf } from '../cache.ts';
 import type { Plan } from '../definition/plan.ts';
 import { OperatorError } from '../errors.ts';
-import { ENDS_WITH_US, files, IN_OWN_NAMESPACES, proxy, run, thisMachine } from '../host.ts';
+import { COMMAND, ENDS_WITH_US, files, IN_OWN_NAMESPACES, proxy, run, thisMachine } from '../host.ts';
 import { type ArchiveState, readArchive } from '../rootfs/archive.ts';
 import { requireNamespaces } from '../rootfs/namespaces.ts';
 import { type PackagesTree, packagesKey } from '../rootfs/packages.ts';
@@ -153,7 +153,7 @@ function explain(cause: unknown): unknown {
     exit: 'command',
     message: 'Packer failed to build the image',
     evidence: cause.evidence,
-    fix: 'see the failed step above; to run it by hand: npx clusteros-build render --with-base, then build.sh',
+    fix: `see the failed step above; to run it by hand: ${COMMAND} render --with-base, then build.sh`,
     cause,
   });
 }

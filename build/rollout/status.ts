@@ -1,6 +1,8 @@
 /** What the agent of a machine says of itself. Pure. */
+
 import { type AgentStatus, freshIn, statusOrReason } from '../docker/agents.ts';
 import { OperatorError } from '../errors.ts';
+import { COMMAND } from '../host.ts';
 import type { RemoteResult } from './ssh.ts';
 
 /** As the agent last wrote it, where that is new: each start of `node-agent` takes half a second of a processor. */
@@ -32,6 +34,6 @@ export function notANode(): OperatorError {
     code: 'node.missing',
     exit: 'missing',
     message: 'this machine is not a node: it has no node-agent',
-    fix: 'see what it is: npx clusteros-build rollout check',
+    fix: `see what it is: ${COMMAND} rollout check`,
   });
 }

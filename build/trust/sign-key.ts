@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName, MODELESS_FIX } from '../file-systems.ts';
-import { files, places } from '../host.ts';
+import { COMMAND, files, places } from '../host.ts';
 import { assertMayWrite } from '../may-write.ts';
 import { assertPrivate } from '../private-file.ts';
 import {
@@ -69,7 +69,7 @@ export async function readSignKey(file: string): Promise<SignKey> {
     throw new OperatorError({
       code: 'sign-key.missing',
       message: `there is no signing key ${file}`,
-      fix: 'create one: npx clusteros-build sign-key create',
+      fix: `create one: ${COMMAND} sign-key create`,
     });
   }
   await assertPrivate(file, 'the signing key', 'sign-key.mode');
@@ -78,7 +78,7 @@ export async function readSignKey(file: string): Promise<SignKey> {
   throw new OperatorError({
     code: 'sign-key.invalid',
     message: `${file} cannot sign: ${key}`,
-    fix: 'create a key: npx clusteros-build sign-key create, or minisign -G -W',
+    fix: `create a key: ${COMMAND} sign-key create, or minisign -G -W`,
   });
 }
 

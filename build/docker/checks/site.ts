@@ -1,5 +1,5 @@
 /** The running cluster as the checks see it. */
-import { clock, type RunResult } from '../../host.ts';
+import { COMMAND, clock, type RunResult } from '../../host.ts';
 import { type AgentStatus, lacking } from '../agents.ts';
 import { askAll, type RunningNode } from '../cluster.ts';
 import type { Engine } from '../engine.ts';
@@ -100,7 +100,7 @@ export async function unwhole(site: Site, limitMs: number): Promise<string | und
 /** A command of the family `cluster` for this cluster, ready to paste. */
 export function orderFor({ cluster }: Pick<Site, 'cluster'>, command: string, rest = ''): string {
   const named = cluster === DEFAULT_NAME ? '' : ` --name ${cluster}`;
-  return `npx clusteros-build cluster ${command}${named} ${rest}`.trimEnd();
+  return `${COMMAND} cluster ${command}${named} ${rest}`.trimEnd();
 }
 
 /** The same for a program on one of its nodes. */

@@ -2,7 +2,7 @@
 
 import { BASE_NAMES, type BaseName } from '../../../image-layers/layer.ts';
 import { OperatorError } from '../../errors.ts';
-import { clock } from '../../host.ts';
+import { COMMAND, clock } from '../../host.ts';
 import type { Detail } from '../../progress.ts';
 import { AGENT_FACT } from '../agent/scripts.ts';
 import { ON_TRIAL } from '../agent/trial.ts';
@@ -112,7 +112,7 @@ function baseOf(facts: Facts, isAdopted: boolean): BaseName {
     throw no(
       'adopt.node',
       'it is a node already, made from an image',
-      'see its state: npx clusteros-build rollout status',
+      `see its state: ${COMMAND} rollout status`,
     );
   if (facts.meshConflicts.length > 0)
     throw no(

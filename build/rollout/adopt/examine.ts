@@ -1,6 +1,6 @@
 /** What it would change on a machine to become a node: a script that only looks, and what its words mean. Pure. */
 import { OperatorError } from '../../errors.ts';
-import { shellWord } from '../../host.ts';
+import { COMMAND, shellWord } from '../../host.ts';
 import { FACT, sayingsIn } from '../facts.ts';
 import type { RemoteProgram } from '../remote-program.ts';
 import type { RemoteResult } from '../ssh.ts';
@@ -107,7 +107,7 @@ export function changesIn(
       ...(isAdopted ? [] : takenPorts(said('ports'), software.ports)),
     ],
     notes: lines('firewalls').includes('active')
-      ? ['its firewall decides too: open the ports for the LAN that npx clusteros-build plan lists']
+      ? [`its firewall decides too: open the ports for the LAN that ${COMMAND} plan lists`]
       : [],
   };
 }

@@ -1,6 +1,8 @@
 /** A new agent is tried on one node before the others get it: one that breaks nodes must not break all of them. */
+
 import { createTurns } from '../../../agent/engine/turns.ts';
 import { OperatorError } from '../../errors.ts';
+import { COMMAND } from '../../host.ts';
 
 /**
  * @param node one that is not ready proves nothing about the agent, and gets it unless the trial has failed
@@ -44,6 +46,6 @@ function withheld(broken: string): OperatorError {
     code: 'agent.withheld',
     exit: 'command',
     message: `it keeps its agent, since ${broken} did not become ready with the new one`,
-    fix: `before you repeat this, repair ${broken}, or give it the earlier agent: npx clusteros-build rollout agent FILE --only ${broken}`,
+    fix: `before you repeat this, repair ${broken}, or give it the earlier agent: ${COMMAND} rollout agent FILE --only ${broken}`,
   });
 }

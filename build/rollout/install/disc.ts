@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { INSTALL_FILE } from '../../../agent/installer/image-folder.ts';
 import { OperatorError } from '../../errors.ts';
-import { run, tryRun } from '../../host.ts';
+import { COMMAND, run, tryRun } from '../../host.ts';
 import type { SentFile } from '../ssh.ts';
 
 /** Bytes of the disc. */
@@ -50,6 +50,6 @@ export function notADisc(file: string): OperatorError {
   return new OperatorError({
     code: 'install.image',
     message: `${file} is not an image of the target iso`,
-    fix: 'build one, and pass its .iso: npx clusteros-build image --target iso',
+    fix: `build one, and pass its .iso: ${COMMAND} image --target iso`,
   });
 }

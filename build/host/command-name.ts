@@ -1,0 +1,2 @@
+/** How hints name this program. */
+export const COMMAND = 'npx clusteros-build';
