@@ -4,7 +4,7 @@ import type { Layer } from './layer.ts';
 export const clock: Layer = {
   name: 'clock',
   summary: 'time synchronisation',
-  packages: { all: ['systemd-timesyncd'] },
+  packages: { all: ['chrony'] },
   files: [],
   links: [],
   units: [],

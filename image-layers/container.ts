@@ -78,7 +78,7 @@ exec "$@"
     { unit: 'systemd-networkd.service', state: 'masked' },
     { unit: 'systemd-networkd.socket', state: 'masked' },
     { unit: 'systemd-resolved.service', state: 'masked' },
-    { unit: 'systemd-timesyncd.service', state: 'masked' },
+    { unit: 'chrony.service', state: 'masked' },
     // Devices are those that the engine passes in.
     { unit: 'systemd-udevd.service', state: 'masked' },
     { unit: 'systemd-udev-trigger.service', state: 'masked' },
