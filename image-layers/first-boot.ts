@@ -37,7 +37,8 @@ rm -f $before
     mode: 0o644,
     text: `[Unit]
 Description=Create the SSH host key of this machine
-Before=ssh.service ssh.socket sshd.service
+# Not before ssh.socket: sockets start before basic.target, and this service after it.
+Before=ssh.service sshd.service
 After=systemd-random-seed.service
 
 [Service]
@@ -48,6 +49,12 @@ ExecStart=/usr/lib/clusteros/make-ssh-host-key
 [Install]
 WantedBy=multi-user.target
 `,
+  },
+  {
+    // Also where ssh.socket starts sshd, as on Ubuntu: the first connection waits for the key.
+    path: '/etc/systemd/system/ssh.service.d/50-clusteros-host-key.conf',
+    mode: 0o644,
+    text: '[Unit]\nWants=clusteros-ssh-host-key.service\nAfter=clusteros-ssh-host-key.service\n',
   },
   {
     path: '/usr/lib/clusteros/name-node',
