@@ -4,7 +4,8 @@ import type { Layer } from './layer.ts';
 export const network: Layer = {
   name: 'network',
   summary: 'addresses on the LAN',
-  packages: {},
+  // wpa_supplicant serves 802.1X on a cable too.
+  packages: { all: ['netplan.io', 'wpasupplicant'] },
   files: [
     {
       path: '/etc/systemd/network/80-clusteros-ethernet.network',
@@ -26,6 +27,8 @@ LinkLocalAddressing=yes
     { unit: 'systemd-networkd.service', state: 'enabled', wantedBy: 'multi-user.target' },
     // A node without a cable must not wait for the network, nor count as degraded for it.
     { unit: 'systemd-networkd-wait-online.service', state: 'masked' },
+    // netplan starts one for each interface that needs it.
+    { unit: 'wpa_supplicant.service', state: 'disabled', wantedBy: 'multi-user.target' },
   ],
   removes: [],
 };
