@@ -91,3 +91,54 @@ test('the security archive is next to the mirror', () => {
   assert.equal(securityMirrorBeside('http://m/debian', 'debian'), 'http://m/debian-security');
   assert.equal(securityMirrorBeside('http://m/ubuntu', 'ubuntu'), 'http://m/ubuntu');
 });
+
+const stanza = (uri: string, more: string) =>
+  `Types: deb\nURIs: ${uri}\nSuites: noble\nComponents: main\n${more}\n`;
+const STRANGERS: readonly (readonly [string, string])[] = [
+  ['a.list', 'deb [arch=arm64,armhf] http://arm.example/ubuntu noble main universe'],
+  ['a.list', 'deb [ arch-=amd64 ] http://arm.example/ubuntu noble main universe'],
+  [
+    'a.list',
+    'deb [signed-by=/usr/share/keyrings/tool-archive-keyring.gpg] https://tool.example/ubuntu noble main',
+  ],
+  ['a.list', 'deb https://ppa.launchpadcontent.net/some/ppa/ubuntu noble main'],
+  ['a.list', 'deb https://tool.example/7.0/ubuntu noble main'],
+  ['a.sources', stanza('http://arm.example/ubuntu', 'Architectures: arm64 i386')],
+  ['a.sources', stanza('http://arm.example/ubuntu', 'Architectures-Remove: amd64').replaceAll('\n', '\r\n')],
+  [
+    'a.sources',
+    stanza('https://tool.example/ubuntu', 'Signed-By:\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n .'),
+  ],
+  [
+    'a.sources',
+    stanza('http://m.example/ubuntu-ports', 'Signed-By: /usr/share/keyrings/ubuntu-archive-keyring.gpg'),
+  ],
+];
+
+function mirrorAfter([name, text]: readonly [string, string], own: string): string | undefined {
+  return hostMirrorOf([...parseAptSources(name, text), ...parseAptSources('z.list', own)], 'ubuntu')?.mirror;
+}
+
+test("vendors, PPAs and other architectures do not hide the host's mirror", () => {
+  const own = 'deb [arch=i386,amd64] http://m.example/pub/ubuntu noble main universe';
+  for (const first of STRANGERS)
+    assert.equal(mirrorAfter(first, own), 'http://m.example/pub/ubuntu', first[1]);
+});
+
+test("no stranger takes the place of a host's mirror that a build cannot use", () => {
+  for (const uri of ['http://u:secret@m.example/ubuntu', 'mirror+file:/etc/apt/mirrors/ubuntu.list']) {
+    for (const first of STRANGERS)
+      assert.equal(mirrorAfter(first, `deb ${uri} noble main`), undefined, first[1]);
+  }
+});
+
+test('the only archive of a host is its mirror, at any depth', () => {
+  const own = 'deb http://m.example/pub/linux/ubuntu noble main';
+  assert.equal(mirrorAfter(['a.list', ''], own), 'http://m.example/pub/linux/ubuntu');
+});
+
+test('a mirror with a key of its own counts if the build trusts that key', () => {
+  const sources = parseAptSources('a.list', 'deb [signed-by=/k.gpg] http://m.example/debian trixie main');
+  assert.equal(hostMirrorOf(sources, 'debian'), undefined);
+  assert.equal(hostMirrorOf(sources, 'debian', '/k.gpg')?.mirror, 'http://m.example/debian');
+});
