@@ -80,7 +80,7 @@ inNamespaces(import.meta.filename, () => {
       machines[0].run('ip', 'address', 'show', 'wg0'),
       new RegExp(`mtu 1420[\\s\\S]*${addresses[0]}/16`),
     );
-    assert.equal(statSync(`${machines[0].folder}/run/wireguard.conf`).mode & 0o777, 0o600);
+    assert.equal(statSync(`${machines[0].folder}/run/wireguard.conf`, { throwIfNoEntry: false }), undefined);
   });
 
   test('both names are in the hosts file, which keeps its inode, mode and other content', async () => {

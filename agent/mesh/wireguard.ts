@@ -2,12 +2,13 @@ import * as path from 'node:path';
 import { createTurns } from '../engine/turns.ts';
 import type { Units } from '../engine/units.ts';
 import { AgentError } from '../errors.ts';
-import { boottime, files, programs } from '../host.ts';
+import { boottime, files } from '../host.ts';
 import { type Dump, type MeshConfig, parseDump, renderConfig } from './config.ts';
 import { createInterface, type Driver, driverOf, removeInterface } from './driver.ts';
-import { apply, type Interface, interfaceError, look, missing, planInterface } from './interface.ts';
+import { apply, type Interface, interfaceError, look, planInterface } from './interface.ts';
 import { madeInterface } from './made-interface.ts';
 import { createAddressHolder } from './service-address.ts';
+import { wg } from './wg-program.ts';
 
 interface WantedMesh {
   /** Ours, without a prefix. */
@@ -44,10 +45,7 @@ export interface Wireguard {
   tearDown(): Promise<void>;
 }
 
-const WG_MS = 10_000;
-
 export function createWireguard(run: string, name: string, units: Units): Wireguard {
-  const file = path.join(run, 'wireguard.conf');
   const made = madeInterface(run);
   const holder = createAddressHolder(name);
   /** Until when, in ms since boot. */
@@ -91,7 +89,7 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
       exclusive(async () => {
         let now = await existing(name, units, signal);
         if (now?.addresses.some((address) => !next.isOurs(address))) {
-          const { stdout } = await wg(['show', name, 'public-key'], signal);
+          const { stdout } = await wg(['show', name, 'public-key'], { signal });
           const strange = stdout.trim() !== next.publicKey && stdout.trim() !== '(none)';
           if (strange) throw taken(name, `it has the addresses ${now.addresses.join(', ')} and another key`);
         }
@@ -102,7 +100,7 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         return driverOf(now) ?? 'kernel';
       }),
     async dump(signal) {
-      const { code, stdout, stderr } = await wg(['show', name, 'dump'], signal);
+      const { code, stdout, stderr } = await wg(['show', name, 'dump'], { signal });
       if (code === 0) return parseDump(stdout);
       throw new AgentError({
         code: 'mesh.silent',
@@ -112,8 +110,8 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
       });
     },
     async configure(config, signal) {
-      await files.writeVolatile(file, renderConfig(config), 0o600);
-      const { code, stderr } = await wg(['syncconf', name, file], signal);
+      const input = renderConfig(config);
+      const { code, stderr } = await wg(['syncconf', name, '/dev/stdin'], { input, signal });
       if (code !== 0) throw refusedConfig(config.port, stderr);
     },
     holdAddress(address, untilMs) {
@@ -141,7 +139,8 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         holder.end();
         wanted = undefined;
         await removeInterface({ name: await made.read(), units });
-        await files.remove(file);
+        // An earlier version of the agent kept the private key there.
+        await files.remove(path.join(run, 'wireguard.conf'));
         await made.remove();
       }),
   };
@@ -153,7 +152,7 @@ async function existing(name: string, units: Units, signal?: AbortSignal): Promi
   const driver = driverOf(now);
   if (driver === undefined) throw taken(name, `it is of the kind ${now.kind ?? 'physical'}`);
   if (driver === 'wireguard-go') {
-    const { code, stderr } = await wg(['show', name, 'public-key'], signal);
+    const { code, stderr } = await wg(['show', name, 'public-key'], { signal });
     if (code !== 0) {
       if ((await units.observe('wireguard')).state !== 'running') throw taken(name, stderr.trim());
       await removeInterface({ name, units });
@@ -161,14 +160,6 @@ async function existing(name: string, units: Units, signal?: AbortSignal): Promi
     }
   }
   return now;
-}
-
-async function wg(words: readonly string[], signal?: AbortSignal): Promise<programs.Ended> {
-  try {
-    return await programs.run(['wg', ...words], { timeoutMs: WG_MS, signal });
-  } catch (error) {
-    throw programs.isMissing(error) ? missing('wg', 'wireguard-tools', error) : error;
-  }
 }
 
 function refusedConfig(port: number, stderr: string): AgentError {
