@@ -1,3 +1,4 @@
+import * as path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { changedLabels } from '../config/labels.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
@@ -8,6 +9,7 @@ import type { Accounts } from '../registry/registry.ts';
 import { hasSharedHomes, homeConditions } from './homes.ts';
 import { enabledIds, keepAccounts } from './kept-accounts.ts';
 import { readsUserTable, systemNames } from './names.ts';
+import { rootGroupsIn } from './rights.ts';
 import type { Sessions } from './sessions.ts';
 import { GROUP_INDEX, isTaken, namesOfOthers, planRecords, recordsOf, withLoginNode } from './userdb.ts';
 
@@ -56,6 +58,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
     const records = recordsOf(accounts, system, {
       isShared,
       hasTable: await readsUserTable(paths.nameServices),
+      rootGroups: await rootGroupsIn(path.dirname(paths.nameServices)),
     });
     const { written, removed } = planRecords(isLogin ? withLoginNode(records) : records, found);
     if (removed.includes(GROUP_INDEX)) {

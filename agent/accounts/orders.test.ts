@@ -72,6 +72,17 @@ test('names of the system, of its programs, and of other accounts are refused', 
   await assert.rejects(add('ben', { groups: ['staff'] }), { code: 'account.no-group' });
 });
 
+test('a name that gives privileges on some systems is refused, except for an administrator', async (t) => {
+  const { add, change, ids } = station(t);
+  for (const name of ['admin', 'wheel', 'docker', 'lxd'])
+    await assert.rejects(add(name), { code: 'account.reserved', fix: /--admin$/ }, name);
+  for (const group of ['admin', 'wheel'])
+    await assert.rejects(change({ act: 'join-group', group, names: [] }), { code: 'account.reserved' });
+  await add('admin', { groups: ['sudo'] });
+  await add('administrator');
+  assert.deepEqual(Object.keys(await ids()), ['admin', 'administrator']);
+});
+
 test('a new group of an old name has none of the members of the old one', async (t) => {
   const { add, change, accounts } = station(t);
   await change({ act: 'join-group', group: 'lab', names: [] });

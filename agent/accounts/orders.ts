@@ -5,8 +5,9 @@ import { clock } from '../host.ts';
 import { viewOfKey } from './keys.ts';
 import { newLinkSecret } from './login-link.ts';
 import { disabledAccount, requireNewName, reserved, systemNames } from './names.ts';
+import { requirePlainAccount, requirePlainGroup } from './rights.ts';
 import { createAccountStore } from './store.ts';
-import { SYSTEM_GROUPS } from './system-groups.ts';
+import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
 import { homeOf } from './userdb.ts';
 import type { AccountWish } from './wishes.ts';
 
@@ -37,6 +38,7 @@ export function createAccountOrders(deps: AccountDeps) {
 
   const add = async ({ name, keys, password, groups }: WishTo<'add'>): Promise<Done> => {
     await mayCreate(name);
+    if (!groups.includes(ADMINS.name)) requirePlainAccount(name);
     const ids = await Promise.all(groups.map((group) => groupId(store, group)));
     const id = await store.add(name, { keys: distinct(keys), password, groups: [...new Set(ids)] });
     const isBare = keys.length === 0 && password === undefined;
@@ -87,7 +89,10 @@ export function createAccountOrders(deps: AccountDeps) {
   const joinGroup = async ({ group, names }: WishTo<'join-group'>): Promise<Done> => {
     await Promise.all(names.map(store.find));
     const known = await store.findGroup(group);
-    if (known === undefined) await mayCreate(group);
+    if (known === undefined) {
+      await mayCreate(group);
+      requirePlainGroup(group);
+    }
     const id = known ?? (await store.addGroup(group));
     for (const name of names)
       await store.edit(name, (record) => ({ ...record, groups: [...new Set([...record.groups, id])] }));

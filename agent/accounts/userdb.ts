@@ -6,7 +6,7 @@ import { SHARED_HOMES } from '../config/home.ts';
 import type { SmallFile } from '../host/small-files.ts';
 import { ACCOUNT_IDS } from '../records/records.ts';
 import type { Account, Accounts } from '../registry/registry.ts';
-import { SYSTEM_GROUPS } from './system-groups.ts';
+import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
 
 type Records = ReadonlyMap<string, SmallFile>;
 
@@ -20,26 +20,39 @@ interface Host {
   readonly isShared: boolean;
   /** Whether its system reads {@link USER_TABLE}. */
   readonly hasTable?: boolean;
+  /** See `rootGroupsIn`. */
+  readonly rootGroups?: readonly string[];
 }
 
 /** @param system names and ids that the system uses itself: those accounts are left out */
 export function recordsOf({ users, groups }: Accounts, system: ReadonlySet<string>, host: Host): Records {
-  const shown = groups.filter((it) => !isTaken(it, system));
   const people = users.filter((it) => !isTaken(it, system));
+  const onNode = (group: Group) => withoutRoot(group, people, host);
+  const shown = groups.filter((it) => !isTaken(it, system)).map(onNode);
+  const own = people.map(onNode);
   const shared = [...SYSTEM_GROUPS, ...shown].map((group) => ({
     ...group,
     members: people.filter((user) => user.groups.includes(group.id)).map(({ name }) => name),
   }));
   // First: an account must not appear without its groups. Long lines come last, where few lookups read them.
-  const groupTable = tableOf([...people, ...shared]);
+  const groupTable = tableOf([...own, ...shared]);
   const files = new Map<string, SmallFile>([[GROUP_TABLE, groupTable]]);
   if (host.hasTable) files.set(GROUP_INDEX, indexOf(groupTable));
-  for (const { name, id } of [...shown, ...people]) addGroup(files, name, id);
+  for (const { name, id } of [...shown, ...own]) addGroup(files, name, id);
   for (const { name, members } of shared)
     for (const member of members) files.set(`${member}:${name}.membership`, record({}));
   for (const user of people) addUser(files, user, host);
   if (host.hasTable) files.set(USER_TABLE, userTableOf(people, host));
   return files;
+}
+
+type Group = Pick<Account, 'name' | 'id'>;
+
+/** A group whose name would give root to somebody who is no administrator keeps its id, under a name that no account has. */
+function withoutRoot({ name, id }: Group, people: readonly Account[], { rootGroups = [] }: Host): Group {
+  const gains = (user: Account) =>
+    (user.id === id || user.groups.includes(id)) && !user.groups.includes(ADMINS.id);
+  return { name: rootGroups.includes(name) && people.some(gains) ? `clusteros-${name}` : name, id };
 }
 
 /** With the id of a user of the system, an account would own the files of that user. */
