@@ -3,11 +3,22 @@ import type { Layer } from './layer.ts';
 
 const [FIRST_PORT = 0, LAST_PORT = 0] = PORTS.jobs.split('-').map(Number);
 
+/**
+ * Not on Ubuntu 24.04: its MPICH is built for PMIx, which its own mpirun does not speak. Each process is "rank 0 of 1"
+ * and exits with 0 (https://bugs.launchpad.net/ubuntu/+source/mpich/+bug/2072338).
+ */
+const MPICH = ['libmpich-dev', 'mpich'];
+
 /** For jobs of many processes, and for building them on any node. */
 export const mpi: Layer = {
   name: 'mpi',
   summary: 'Open MPI, MPICH and compilers',
-  packages: { all: ['g++', 'gfortran', 'libmpich-dev', 'libopenmpi-dev', 'make', 'mpich', 'openmpi-bin'] },
+  packages: {
+    all: ['g++', 'gfortran', 'libopenmpi-dev', 'make', 'openmpi-bin'],
+    'debian-12': MPICH,
+    'debian-13': MPICH,
+    'ubuntu-26.04': MPICH,
+  },
   files: [
     // Read by the libraries of Open MPI, and by mpirun of version 4.
     {

@@ -18,11 +18,11 @@ local function found(program)
 end
 
 -- The file contains the library's name as plain text.
-local function names(path, library)
+local function names(path, library, mebibytes)
   local file = io.open(path, "rb")
   if not file then return false end
   local before, has = "", false
-  for _ = 1, 64 do
+  for _ = 1, mebibytes do
     local part = file:read(1048576)
     if not part then break end
     has = (before .. part):find(library, 1, true) ~= nil
@@ -33,6 +33,11 @@ local function names(path, library)
   return has
 end
 
+-- The MPICH of Ubuntu 24.04 is built for PMIx, and speaks nothing else. A library names those that it needs at its start.
+local function speaks_pmi2(program)
+  return names(program, "libmpich.so", 64) and not names("/usr/lib/x86_64-linux-gnu/libmpich.so.12", "libpmix.so", 2)
+end
+
 function slurm_cli_setup_defaults(options, early)
   return slurm.SUCCESS
 end
@@ -40,7 +45,7 @@ end
 function slurm_cli_pre_submit(options, offset)
   if options["type"] ~= "srun" or options["mpi"] ~= nil then return slurm.SUCCESS end
   local program = options["argv"][1] and found(options["argv"][1])
-  if program and names(program, "libmpich.so") then options["mpi"] = "pmi2" end
+  if program and speaks_pmi2(program) then options["mpi"] = "pmi2" end
   return slurm.SUCCESS
 end
 
