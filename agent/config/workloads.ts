@@ -5,7 +5,14 @@ import { initialPort, port } from './ports.ts';
 import { slurmLine } from './slurm-lines.ts';
 
 /** What k3s can bring along; the names are those of its `--disable`. */
-export const K3S_COMPONENTS = ['coredns', 'local-storage', 'metrics-server', 'servicelb', 'traefik'] as const;
+export const K3S_COMPONENTS = [
+  'coredns',
+  'gateway-api-crd',
+  'local-storage',
+  'metrics-server',
+  'servicelb',
+  'traefik',
+] as const;
 
 /** The settings of every workload, below its name. What all of them have: whether this node may run it. */
 const place = {
@@ -79,7 +86,7 @@ export const workloadsSchema = z.strictObject({
         .describe('labels of the nodes that run the servers of Kubernetes; the voters when absent'),
       components: z
         .array(z.enum(K3S_COMPONENTS))
-        .default(['coredns', 'local-storage', 'metrics-server'])
+        .default(['coredns', 'gateway-api-crd', 'local-storage', 'metrics-server'])
         .describe('what k3s installs into the cluster; the same on all nodes'),
     })
     .prefault({}),
