@@ -19,6 +19,7 @@ export const base: Layer = {
   summary: 'kernel, boot chain, name resolution, SSH and first boot',
   packages: {
     all: [
+      'bash-completion',
       'ca-certificates',
       'cloud-init',
       'dbus',
@@ -33,6 +34,7 @@ export const base: Layer = {
       'less',
       'libnss-myhostname',
       'libnss-resolve',
+      'mandoc',
       'mokutil',
       'netbase',
       'nftables',
