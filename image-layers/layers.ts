@@ -3,6 +3,7 @@ import { accounting } from './accounting.ts';
 import { accounts } from './accounts.ts';
 import { HOST_PACKAGES, LEFT_TO_HOST } from './adopted.ts';
 import { agent } from './agent.ts';
+import { awake } from './awake.ts';
 import { base } from './base.ts';
 import { clock } from './clock.ts';
 import { consensus } from './consensus.ts';
@@ -42,18 +43,27 @@ const NODE = [
 ] as const;
 
 /** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
-const METAL = [base, network, clock, hardware, ...NODE] as const;
+const METAL = [base, network, clock, awake, hardware, ...NODE] as const;
 
 /** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
 const LAYERS = {
-  qcow2: [base, network, clock, virtual, ...NODE],
+  qcow2: [base, network, clock, awake, virtual, ...NODE],
   // The same packages, so that both come from one tree.
-  docker: [base, network, clock, virtual, ...NODE, container],
+  docker: [base, network, clock, awake, virtual, ...NODE, container],
   usb: METAL,
   iso: METAL,
 } as const satisfies Record<string, readonly Layer[]>;
 
-export const ALL_LAYERS: readonly Layer[] = [base, network, clock, virtual, hardware, ...NODE, container];
+export const ALL_LAYERS: readonly Layer[] = [
+  base,
+  network,
+  clock,
+  awake,
+  virtual,
+  hardware,
+  ...NODE,
+  container,
+];
 
 /** Layers that a definition may leave out. */
 const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub', 'job_logins'] as const;
@@ -83,4 +93,13 @@ export function adoptedLayers(
 }
 
 /** The environment of notebooks is made inside an image; name services and logins stay the decision of the machine. */
-const IMAGE_ONLY: readonly Layer[] = [base, network, clock, virtual, accountTables, jupyterhub, jobLogins];
+const IMAGE_ONLY: readonly Layer[] = [
+  base,
+  network,
+  clock,
+  awake,
+  virtual,
+  accountTables,
+  jupyterhub,
+  jobLogins,
+];
