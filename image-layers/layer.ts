@@ -22,6 +22,10 @@ export interface Layer {
   readonly files: readonly LayerFile[];
   readonly links: readonly LayerLink[];
   readonly units: readonly LayerUnit[];
+  /** Kernel modules that it cannot work without: a build fails unless the kernel has each, as a file or built in. */
+  readonly modules?: readonly string[];
+  /** Programs that it runs and that the text of its units and scripts does not show: a build fails without one. */
+  readonly programs?: readonly string[];
   readonly users?: readonly LayerUser[];
   /** Paths, as packages leave them, that the image must not carry. */
   readonly removes: readonly string[];
