@@ -49,11 +49,12 @@ export const base: Layer = {
       'udev',
       'zstd',
     ],
-    'debian-13': ['linux-image-amd64', 'systemd-repart'],
+    // tzdata-legacy has the old names of time zones, such as US/Eastern, which Debian 12 has in tzdata.
+    'debian-13': ['linux-image-amd64', 'systemd-repart', 'tzdata-legacy'],
     'debian-12': ['linux-image-amd64'],
     // The same kernel as linux-image-generic, without its dependency on all firmware: the layer hardware has that.
-    'ubuntu-24.04': ['linux-image-virtual'],
-    'ubuntu-26.04': ['linux-image-virtual', 'systemd-repart'],
+    'ubuntu-24.04': ['linux-image-virtual', 'tzdata-legacy'],
+    'ubuntu-26.04': ['linux-image-virtual', 'systemd-repart', 'tzdata-legacy'],
   },
   files: [
     { path: '/etc/cloud/cloud.cfg.d/90-clusteros.cfg', mode: 0o644, text: CLOUD_CONFIG },
