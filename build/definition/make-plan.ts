@@ -182,7 +182,10 @@ function mirrorsOf(
     const { mirror } = definition.base;
     return { mirror, mirrorSetBy: `base.mirror in ${definition.origin}`, securityMirror: beside(mirror) };
   }
-  const own = host.family === distribution ? hostMirrorOf(host.aptSources, distribution) : undefined;
+  const own =
+    host.family === distribution
+      ? hostMirrorOf(host.aptSources, distribution, definition.base.keyring)
+      : undefined;
   if (own !== undefined) {
     const securityMirror =
       definition.base.security_mirror ?? own.securityMirror ?? securityOfHost(own.mirror, base);

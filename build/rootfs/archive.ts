@@ -3,6 +3,7 @@
  * key, so that an update of one package is noticed, and their date is the image's time stamp.
  */
 import { createHash } from 'node:crypto';
+import { wayPast } from '../definition/mirror-trouble.ts';
 import type { AptSources } from '../definition/plan.ts';
 import { OperatorError } from '../errors.ts';
 import { network } from '../host.ts';
@@ -29,7 +30,7 @@ export async function readArchive(
   signal?: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): Promise<ArchiveState> {
-  const found = await Promise.all(
+  const settled = await Promise.allSettled(
     apt.suites.map(async ({ uri, suite }) => {
       const folder = `${uri}/dists/${suite}`;
       const fetch = (name: string) =>
@@ -42,10 +43,15 @@ export async function readArchive(
           date: dateOf(text.toString('utf8'), `${folder}/${name}`),
         };
       } catch (cause) {
-        throw mirrorError(apt, `${folder}/InRelease`, cause);
+        throw mirrorError(apt, suite, `${folder}/InRelease`, cause);
       }
     }),
   );
+  // In the order of the suites: a mirror without the release is not reported as one without its security updates.
+  const found = settled.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
+  });
   return {
     releases: found.map(({ suite, sha256 }) => ({ suite, sha256 })),
     date: Math.max(...found.map(({ date }) => date)),
@@ -90,18 +96,21 @@ const MIRROR_CODES: Readonly<Record<string, string>> = {
   'network.redirect': 'mirror.redirect',
 };
 
-function mirrorError(apt: AptSources, url: string, cause: unknown): unknown {
+function mirrorError(apt: AptSources, suite: string, url: string, cause: unknown): unknown {
   if (!(cause instanceof OperatorError) || cause.exit !== 'network') return cause;
+  const isGone = isAbsent(cause) && /HTTP 4(04|10)$/.test(cause.message);
   return new OperatorError({
     code: MIRROR_CODES[cause.code] ?? cause.code,
     exit: 'network',
-    message: `cannot use the package mirror: ${cause.message}`,
+    message: `${isGone ? `the package mirror has no suite ${suite}` : 'cannot use the package mirror'}: ${cause.message}`,
     evidence: [cause.evidence, `requested ${url}`, `the mirror was set by ${apt.mirrorSetBy}`]
       .filter(Boolean)
       .join('\n'),
     fix:
       cause.fix ??
-      'check the network, or choose another mirror: --mirror URL, or base.mirror in the definition',
+      (isGone
+        ? wayPast(apt, url)
+        : 'check the network, or choose another mirror: --mirror URL, or base.mirror in the definition'),
     cause,
   });
 }

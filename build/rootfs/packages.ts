@@ -8,9 +8,10 @@ import * as path from 'node:path';
 import { syncAndDigestDuring } from '../cache/file-digest.ts';
 import { sourceDigest } from '../cache/source-digest.ts';
 import { type Cache, keyOf } from '../cache.ts';
+import { releaseTrouble } from '../definition/mirror-trouble.ts';
 import type { Plan } from '../definition/plan.ts';
 import { OperatorError } from '../errors.ts';
-import { ENDS_WITH_US, files, proxy, run } from '../host.ts';
+import { clock, ENDS_WITH_US, files, proxy, run } from '../host.ts';
 import { type ArchiveState, readArchive } from './archive.ts';
 import { hookEnvironment, type Making, mmdebstrapArgv } from './mmdebstrap.ts';
 import { requireNamespaces } from './namespaces.ts';
@@ -166,15 +167,5 @@ function explain(plan: Plan, cause: unknown): unknown {
       cause,
     });
   }
-  if (/NO_PUBKEY|not signed|EXPKEYSIG|BADSIG/.test(evidence)) {
-    return new OperatorError({
-      code: 'mirror.signature',
-      exit: 'network',
-      message: `the archive's signature is not trusted by ${plan.apt.keyring}`,
-      evidence,
-      fix: `update the package ${plan.apt.keyringPackage}, or set base.keyring and base.mirror to a matching pair`,
-      cause,
-    });
-  }
-  return cause;
+  return releaseTrouble(plan.apt, evidence, clock.wallClock()) ?? cause;
 }
