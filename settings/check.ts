@@ -46,10 +46,10 @@ export function checkDocument<S extends z.ZodType>(
       );
   const mistakes = [
     ...document.mistakes,
-    ...[...own, ...(options.more?.(value) ?? [])].map((mistake) => ({
-      ...mistake,
-      place: document.placeOf(mistake.path),
-    })),
+    ...[...own, ...(options.more?.(value) ?? [])].map((mistake) => {
+      const place = document.placeOf(mistake.path);
+      return { ...mistake, text: document.explained(mistake.text, place), place };
+    }),
   ].sort((one, other) => one.place.line - other.place.line || one.place.column - other.place.column);
   if (result.success && mistakes.length === 0) return { settings: result.data, value };
   return { mistakes };

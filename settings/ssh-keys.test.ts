@@ -110,3 +110,20 @@ test('private keys and other formats are named without repeating them', () => {
     assert.doesNotMatch(mistakes[0]?.text ?? '', /c2Vj/);
   }
 });
+
+test('a key that was damaged by pasting is refused with the cause', () => {
+  const [head, tail] = [BLOB.slice(0, 40), BLOB.slice(40)];
+  for (const [text, cause] of [
+    [`${TYPE} ${head}\n${tail} ops@example`, /wrapped/],
+    [`${TYPE}\n${head}\n${tail}\nops@example`, /wrapped/],
+    [`${TYPE}\n${BLOB}\nops@example`, /wrapped/],
+    [`${TYPE} ${head} ${tail}`, /wrapped/],
+    [`${TYPE}\u00a0${BLOB}`, /no-break space/],
+    [`${TYPE} ${head}\u200b${tail}`, /invisible character/],
+    [`\u201c${KEY}\u201d`, /typographic quote/],
+    [`"${KEY}"`, /in quotes/],
+    [`ssh\u2011ed25519 ${BLOB}`, /typographic dash/],
+    [`ops@box:~$ cat id_ed25519.pub\n${KEY}`, /shell prompt/],
+  ] as const)
+    assert.match(readKeyFile(Buffer.from(text)).mistakes[0]?.text ?? '', cause, text);
+});

@@ -3,6 +3,7 @@
  * between them. No message repeats anything of a line: whoever names the wrong file must not find a secret in a log.
  * Pure.
  */
+import { withPastedCause } from './pasted.ts';
 import { readText } from './text.ts';
 
 /** A key as one line with single blanks, a certificate, or a mistake. */
@@ -49,9 +50,12 @@ export function readKeyFile(bytes: Uint8Array): KeyFile {
   if (reading.text === undefined) return only(reading.place.line, reading.reason);
   const other = OTHER_FORMS.find(([form]) => form.test(reading.text));
   if (other !== undefined) return only(1, other[1]);
-  const lines = reading.text.split(/\r\n|\n|\r/).flatMap((text, index) => {
+  const lines = reading.text.split(/\r\n|\n|\r/).flatMap((text, index, all) => {
     const bare = text.trim();
-    return bare === '' || bare.startsWith('#') ? [] : [{ line: index + 1, ...readPublicKey(bare) }];
+    if (bare === '' || bare.startsWith('#')) return [];
+    const read = readPublicKey(bare);
+    const continues = 'mistake' in read && isWrapped(all.slice(index, index + MOST_PARTS).join('\n'));
+    return [{ line: index + 1, ...(continues ? { mistake: WRAPPED } : read) }];
   });
   return {
     keys: lines.flatMap((it) => ('key' in it ? [it.key] : [])),
@@ -68,10 +72,17 @@ const OTHER_FORMS: readonly (readonly [RegExp, string])[] = [
 
 /** One line of authorized_keys. */
 export function readPublicKey(line: string): KeyReading {
+  const reading = readLine(line);
+  return 'mistake' in reading ? { mistake: withPastedCause(reading.mistake, line) } : reading;
+}
+
+function readLine(line: string): KeyReading {
   const other = OTHER_FORMS.find(([form]) => form.test(line));
   if (other !== undefined) return { mistake: other[1] };
   const bare = line.trim();
-  if (/[\r\n\0]/.test(bare)) return { mistake: 'expected one line for each key' };
+  if (/[\r\n\0]/.test(bare)) return { mistake: isWrapped(bare) ? WRAPPED : 'expected one line for each key' };
+  if (/^(["']).*\1$/.test(bare) && 'key' in readBare(bare.slice(1, -1), ''))
+    return { mistake: 'the key is in quotes: delete them' };
   const plain = readBare(bare, '');
   if (!('mistake' in plain) || startsWithType(bare)) return plain;
   const options = /^(?:"(?:\\"|[^"])*"|\\"|[^\s"])+/.exec(bare)?.[0] ?? '';
@@ -90,15 +101,35 @@ function readBare(line: string, options: string): KeyReading {
   const [, type = '', text = '', comment] = /^(\S+)[ \t]+(\S+)(?:[ \t]+(.*))?$/.exec(line) ?? [];
   if (CERTIFICATE.test(type)) return { certificate: true };
   if (!TYPES.test(type)) return { mistake: NO_KEY };
+  const mistake = blobMistake(type, text);
+  if (mistake === undefined)
+    return { key: `${options}${type} ${text}${comment === undefined ? '' : ` ${comment.trim()}`}` };
+  return { mistake: isWrapped(line) ? WRAPPED : mistake };
+}
+
+const WRAPPED = 'the key is wrapped: join its parts into one line, without spaces inside the key';
+
+/** Whether the words after the type are a key when they are joined. */
+function isWrapped(text: string): boolean {
+  const [type = '', ...words] = text.trim().split(/\s+/, MOST_PARTS);
+  const joined = (count: number) => blobMistake(type, words.slice(0, count + 1).join('')) === undefined;
+  const last = TYPES.test(type) ? words.findIndex((_, index) => joined(index)) : -1;
+  return last > 0 || (last === 0 && /^\S+[ \t]*[\r\n]/.test(text.trim()));
+}
+
+/** An RSA key of 16,384 bits in lines of 64 characters has 44. */
+const MOST_PARTS = 50;
+
+function blobMistake(type: string, text: string): string | undefined {
   const blob = Buffer.from(text, 'base64');
   const fields = fieldsOf(blob);
   const whole = blob.toString('base64').replace(/=+$/, '') === text.replace(/=+$/, '');
   // The blob repeats the type (RFC 4253, section 6.6), which tells a key from other base64.
   if (!whole || fields?.[0]?.toString('latin1') !== type || !hasParts(type, fields))
-    return { mistake: 'the key is damaged or truncated' };
-  if (type === 'ssh-rsa' && bitsOf(fields[2]) < 1024)
-    return { mistake: 'sshd refuses RSA keys of less than 1024 bits' };
-  return { key: `${options}${type} ${text}${comment === undefined ? '' : ` ${comment.trim()}`}` };
+    return 'the key is damaged or truncated';
+  return type === 'ssh-rsa' && bitsOf(fields[2]) < 1024
+    ? 'sshd refuses RSA keys of less than 1024 bits'
+    : undefined;
 }
 
 /** RFC 4251, section 5: each with its length in front. Undefined when they do not fill the blob. */

@@ -94,10 +94,56 @@ test('no mistake repeats a possible secret', () => {
 test('unknown and recursive aliases are mistakes with their place', () => {
   assert.deepEqual(said('a: 1\nb: *c\n'), ['f:2:4: unknown alias']);
   const levels = Array.from({ length: 12 }, (_, i) => `k${i}: &k${i} [${`*k${i - 1},`.repeat(9)}]`);
-  assert.deepEqual(said(`k: &k-1 [x]\n${levels.join('\n')}\n`), ['f:1:1: too many aliases']);
+  assert.deepEqual(said(`k: &k-1 [x]\n${levels.join('\n')}\n`), [
+    'f:1:1: too many aliases: expected at most 1000000 values in all',
+  ]);
+  assert.deepEqual(said('a: &a [*a]\n'), ['f:1:8: an alias inside its own anchor']);
 });
 
 test('booleans of YAML 1.1 are read as cloud-init does', () => {
   assert.deepEqual(readYaml(bytes('a: yes\n')).value, { a: 'yes' });
   assert.deepEqual(readYaml(bytes('a: yes\n'), { version: '1.1' }).value, { a: true });
+});
+
+test('brackets, dashes and indentation in strings and comments are not nesting', () => {
+  const stairs = Array.from({ length: 60 }, (_, level) => `${' '.repeat(level)}x\n`).join('');
+  for (const text of ['\\e[1m'.repeat(60), '- '.repeat(60), '{ a: '.repeat(60), stairs]) {
+    const block = text.replace(/^(?=.)/gm, '  ');
+    const { value, mistakes } = readYaml(bytes(`a: ${JSON.stringify(text)}\nb: |\n${block}`));
+    assert.deepEqual([mistakes, (value as { a: string }).a], [[], text]);
+  }
+  assert.deepEqual(said(`# ${'- [ '.repeat(60)}\na: [${'{b: 1}, '.repeat(60)}]`), []);
+});
+
+test('a structure of 40 levels is read, and a deeper one is refused in every form', () => {
+  const forms = [
+    (levels: number) => `a: ${'['.repeat(levels - 1)}${']'.repeat(levels - 1)}`,
+    (levels: number) => `a:\n${'- '.repeat(levels - 1)}x`,
+    (levels: number) => Array.from({ length: levels }, (_, level) => `${' '.repeat(level)}a:\n`).join(''),
+    (levels: number) =>
+      Array.from({ length: levels - 1 }, (_, i) => `k${i}: &k${i} [${i ? `*k${i - 1}` : ''}]\n`).join(''),
+  ];
+  for (const form of forms) {
+    assert.deepEqual(said(form(40)), []);
+    for (const levels of [41, 600]) assert.match(said(form(levels)).join(), /at most 40 levels$/);
+  }
+  assert.match(said('['.repeat(250_000)).join(), /^f:1:41: nested too deeply/);
+});
+
+test('an anchor serves hundreds of aliases and merges, within a limit on the whole', () => {
+  const { value } = readYaml(bytes(`a: &a {x: 1}\nb:\n${'- {<<: *a, y: 2}\n'.repeat(500)}`));
+  assert.deepEqual((value as { b: unknown[] }).b, Array(500).fill({ x: 1, y: 2 }));
+  assert.match(said(`a: &a ${'x'.repeat(100_000)}\nb: [${'*a,'.repeat(200)}]`).join(), /at most 16 MiB/);
+  assert.match(said(`a: &a x\nb: [${'*a,'.repeat(50_000)}]`).join(), /aliases: expected at most 5000$/);
+});
+
+test('a mistake that comes from pasting names its cause in all three settings files', () => {
+  for (const [text, cause] of [
+    ['version: 1\n\u00a0\u00a0name: lab\n', /a no-break space \(U\+00A0\) in column 1/],
+    ['na\u200bme: lab\n', /an invisible character \(U\+200B\) in column 3/],
+    ['\u201cname\u201d: lab\n', /a typographic quote/],
+    ['me@box:~$ cat file\nname: lab\n', /a shell prompt/],
+    ['```yaml\nname: lab\n```\n', /a code fence/],
+  ] as const)
+    for (const mistakes of readers(text)) assert.match(mistakes.join('\n'), cause);
 });

@@ -1,6 +1,6 @@
 /** The only reader of YAML: cluster.yaml, node.yaml, install.yaml, and what cloud-init reads of a seed. */
 import {
-  type Alias,
+  Composer,
   type Document,
   type ErrorCode,
   isAlias,
@@ -10,12 +10,12 @@ import {
   LineCounter,
   type Node,
   type Pair,
-  parseAllDocuments,
   visit,
 } from 'yaml';
 import type { PlacedMistake } from './mistakes.ts';
-import { tooDeepAt } from './nesting.ts';
-import { type Place, placeInText, readText } from './text.ts';
+import { aliasFaults, type Fault, tokensOf } from './nesting.ts';
+import { withPastedCause } from './pasted.ts';
+import { type Place, readText } from './text.ts';
 
 /** A YAML document as a plain value, with the place of every part of it. */
 export interface YamlDocument {
@@ -29,6 +29,8 @@ export interface YamlDocument {
   readonly placeOf: (path: readonly PropertyKey[]) => Place;
   /** How a value without quotes is written: `0123`, `1e5`, `true`. Undefined for anything else. */
   readonly writtenAt: (path: readonly PropertyKey[]) => string | undefined;
+  /** The words of a mistake at a place, with what pasting has left on that line. */
+  readonly explained: (text: string, place: Place) => string;
 }
 
 interface YamlOptions {
@@ -36,12 +38,14 @@ interface YamlOptions {
   readonly version?: '1.1' | '1.2';
   /** Bytes. */
   readonly largest?: number;
+  /** Tags of strings that the document's own program knows, each with what it makes of the string. */
+  readonly tags?: Readonly<Record<string, (text: string) => unknown>>;
 }
 
 /** Far more than any honest file needs; a hostile one must not take the machine's memory or stack. */
 export const LARGEST_DOCUMENT = 256 * 1024;
-const DEEPEST = 40;
-const MOST_ALIASES = 100;
+/** A file of one line may have thousands of mistakes. */
+const LONGEST_EXPLAINED = 1000;
 const START: Place = { line: 1, column: 1 };
 
 /** Read a YAML document. Whatever the bytes are, the result is a value or mistakes: never an exception. Pure. */
@@ -53,51 +57,60 @@ export function readYaml(bytes: Uint8Array, options: YamlOptions = {}): YamlDocu
   if (reading.text === undefined) return unreadable(reading.reason, reading.place);
   // A lone CR ends a line too (YAML 1.2, 5.4), which the parser does not know: a comment would take all after it.
   const text = reading.text.replace(/\r(?!\n)/g, '\n');
-  const deep = tooDeepAt(text, DEEPEST);
-  if (deep !== -1)
-    return unreadable(`nested too deeply: expected at most ${DEEPEST} levels`, placeInText(text, deep));
   try {
-    return parse(text, options.version ?? '1.2');
+    return parse(text, options);
   } catch {
     return unreadable('expected YAML');
   }
 }
 
-function parse(text: string, version: '1.1' | '1.2'): YamlDocument {
+function parse(text: string, { version = '1.2', tags = {} }: YamlOptions): YamlDocument {
   const lines = new LineCounter();
-  const documents = parseAllDocuments(text, {
-    lineCounter: lines,
-    prettyErrors: false,
-    uniqueKeys: true,
-    logLevel: 'silent',
-    version,
-  });
+  const tokens = tokensOf(text, lines.addNewLine);
   const placeAt = (offset: number): Place => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
-  const mistakeAt = (offset: number, words: string) => ({ path: [], text: words, place: placeAt(offset) });
-  const [document, second] = 'empty' in documents ? [] : documents;
+  if (!Array.isArray(tokens)) return unreadable(tokens.text, placeAt(tokens.offset));
+  const explained = (words: string, { line }: Place) => {
+    const [start = 0, end = text.length] = lines.lineStarts.slice(line - 1, line + 1);
+    return withPastedCause(words, text.slice(start, Math.min(end, start + LONGEST_EXPLAINED)));
+  };
+  const mistakeAt = (offset: number, words: string) => {
+    const place = placeAt(offset);
+    return { path: [], text: explained(words, place), place };
+  };
+  const customTags = Object.entries(tags).map(([tag, resolve]) => ({ tag, resolve }));
+  // The parser's own search for duplicate keys takes quadratic time.
+  const composer = new Composer({ uniqueKeys: false, merge: true, logLevel: 'silent', version, customTags });
+  const [document, second] = composer.compose(tokens);
   if (document === undefined) return { ...unreadable(''), value: {}, empty: true, mistakes: [] };
-  const faults = [...document.errors, ...document.warnings];
-  const aliases = unresolved(document);
+  const faults = [
+    ...[...document.errors, ...document.warnings].map(({ code, pos }) => ({
+      offset: pos[0],
+      text: WORDS[code],
+    })),
+    ...aliasFaults(document.contents),
+  ];
   const mistakes = [
-    ...faults.map(({ code, pos }) => mistakeAt(pos[0], WORDS[code])),
-    ...aliases.map((alias) => mistakeAt(alias.range?.[0] ?? 0, 'unknown alias')),
+    // It is unclear which of two equal keys counts, but all others have a value.
+    ...[...faults, ...duplicateKeys(document)].map((fault) => mistakeAt(fault.offset, fault.text)),
     ...(second === undefined ? [] : [mistakeAt(second.range[0], WORDS.MULTIPLE_DOCS)]),
   ];
   const root = document.contents as Node | null;
   const empty = root === null || (isScalar(root) && root.value === null);
   if (!empty && !isMap(root) && mistakes.length === 0)
     mistakes.push(mistakeAt(root.range?.[0] ?? 0, 'expected a map of settings at the top'));
-  const sound = isMap(root) && faults.every(isHarmless) && aliases.length === 0;
+  const sound = isMap(root) && faults.length === 0;
   const value = empty ? {} : sound ? plainValue(document) : undefined;
-  if (value === undefined && mistakes.length === 0) mistakes.push(mistakeAt(0, WORDS.RESOURCE_EXHAUSTION));
+  if (value === undefined && mistakes.length === 0)
+    mistakes.push(mistakeAt(0, 'expected a map or its alias after <<'));
   const nodeAt = (path: readonly PropertyKey[]) => follow(document, root, path);
   return {
     value,
     empty: empty && mistakes.length === 0,
     mistakes,
+    explained,
     placeOf: (path) => placeAt(nodeAt(path).offset),
     writtenAt: (path) => {
       const { node, whole } = nodeAt(path);
@@ -106,30 +119,24 @@ function parse(text: string, version: '1.1' | '1.2'): YamlDocument {
   };
 }
 
-/** It is unclear which of two equal keys counts, but all others have a value. */
-function isHarmless({ code }: { readonly code: ErrorCode }): boolean {
-  return code === 'DUPLICATE_KEY';
-}
-
-/** Undefined when its aliases stand for more than any memory holds. */
+/** Undefined when something that is no map is merged into one. Its aliases are within the limits. */
 function plainValue(document: Document): unknown {
   try {
-    return document.toJS({ maxAliasCount: MOST_ALIASES });
+    return document.toJS({ maxAliasCount: -1 });
   } catch {
     return undefined;
   }
 }
 
-/** Aliases whose anchor does not stand before them. */
-function unresolved(document: Document): Alias[] {
-  const anchors = new Set<string>();
-  const found: Alias[] = [];
+function duplicateKeys(document: Document): Fault[] {
+  const found: Fault[] = [];
   visit(document, {
-    Value: (_, { anchor }) => {
-      if (anchor !== undefined) anchors.add(anchor);
-    },
-    Alias: (_, alias) => {
-      if (!anchors.has(alias.source)) found.push(alias);
+    Map: (_, { items }) => {
+      const seen = new Set<unknown>();
+      for (const key of items.map((pair) => pair.key).filter(isScalar)) {
+        if (seen.has(key.value)) found.push({ offset: key.range?.[0] ?? 0, text: WORDS.DUPLICATE_KEY });
+        seen.add(key.value);
+      }
     },
   });
   return found;
@@ -170,6 +177,7 @@ function unreadable(text: string, place = START): YamlDocument {
     mistakes: [{ path: [], text, place }],
     placeOf: () => START,
     writtenAt: () => undefined,
+    explained: (words) => words,
   };
 }
 
