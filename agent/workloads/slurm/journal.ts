@@ -23,7 +23,11 @@ export async function saidBy(
       outputBytes: 16 * 1024 * 1024,
     },
   );
-  // `1798259193.275185 node2 slurmd[331]: slurmd-node2: text`
-  const lines = stdout.matchAll(/^(\d+\.\d+) \S+ \S+: (?:slurm\S+: )?(.*)$/gm);
+  return saidIn(stdout);
+}
+
+/** `1798259193.275185 node2 slurmd[331]: slurmd-node2: text`; from 25.05 on with `[TIME]` in place of the name. Pure. */
+export function saidIn(journal: string): readonly Said[] {
+  const lines = journal.matchAll(/^(\d+\.\d+) \S+ \S+: (?:slurm\S+: |\[[^\]]*\] )?(.*)$/gm);
   return [...lines].map(([, seconds, text = '']) => ({ atMs: Number(seconds) * 1_000, text }));
 }

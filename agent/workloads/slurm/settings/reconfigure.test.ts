@@ -20,3 +20,8 @@ test('the reason of a refusal is the last message of slurmctld', () => {
 test('an older refusal is not the reason of a later failure', () => {
   assert.equal(refusalIn(`${REFUSED}slurmctld: Attempting to reconfigure\n`), undefined);
 });
+
+test('the reason is found in the log of SLURM 25.05, whose lines start with the time or nothing', () => {
+  for (const start of ['[2026-04-23T10:15:00.123] ', ''])
+    assert.equal(refusalIn(REFUSED.replaceAll('slurmctld: ', start)), refusalIn(REFUSED));
+});

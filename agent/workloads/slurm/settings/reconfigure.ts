@@ -34,15 +34,15 @@ export async function reconfigure(paths: Pick<Paths, 'run'>, text: string): Prom
   const file = configFile(paths);
   const before = (await files.readLimited(file, 1024 * 1024))?.bytes.toString('utf8');
   await files.writeVolatile(file, text, 0o640);
-  const { code, stderr } = await programs.run(['scontrol', 'reconfigure'], {
-    environment: { SLURM_CONF: file },
-    timeoutMs: LIMIT_MS,
-  });
+  const apply = () =>
+    programs.run(['scontrol', 'reconfigure'], { environment: { SLURM_CONF: file }, timeoutMs: LIMIT_MS });
+  const { code, stderr } = await apply();
   if (code === 0) return undefined;
   if (before !== undefined) await files.writeVolatile(file, before, 0o640);
   const log = ['/usr/bin/journalctl', `--unit=${UNIT}`, '--lines=60', '--output=cat', '--no-pager'] as const;
   const refusal = refusalIn((await programs.run(log, { timeoutMs: LIMIT_MS })).stdout);
-  if (refusal !== undefined) return refusal;
+  // Before 23.11.9 slurmctld resumes without the thread that launches jobs; a new process has one.
+  if (refusal !== undefined && (await apply()).code === 0) return refusal;
   throw new AgentError({
     code: 'slurm.not-reconfigured',
     exit: 'notRunning',
@@ -57,9 +57,14 @@ export function refusalIn(log: string): string | undefined {
   return /\bfatal: /.test(tried) ? reasonIn(tried) : undefined;
 }
 
-/** The last errors before the end; that nothing is accounted for is said each time. */
+/**
+ * The last errors before the end; that nothing is accounted for is said each time. A line starts with the name of the
+ * program; from 25.05 on a daemon's starts with the time, unless LogTimeFormat omits it.
+ */
 function reasonIn(log: string): string {
-  const said = [...log.matchAll(/^\w+: ((?:error|fatal): .*)$/gm)].map(([, text = '']) => text);
+  const said = [...log.matchAll(/^(?:\w+: |\[[^\]]*\] )?((?:error|fatal): .*)$/gm)].map(
+    ([, text = '']) => text,
+  );
   const fatal = said.findIndex((text) => text.startsWith('fatal: '));
   return said
     .slice(0, fatal < 0 ? undefined : fatal + 1)
