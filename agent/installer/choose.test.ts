@@ -227,3 +227,40 @@ test('a path or wipe setting that matches no whole disk is reported', () => {
 test('repeated blanks in a serial count as one', () => {
   assert.equal(choose([disk('sda', { serial: 'WD  2' })], { disk: { serial: 'wd 2' } }).chosen?.name, 'sda');
 });
+
+test('twins on USB or SATA, and one WWN with two serials, are two disks', () => {
+  const alike = { serial: 'S', wwn: '0x5000000000000001' };
+  for (const [one, two] of [
+    [{ ...alike, transport: 'usb' }, {}],
+    [{ serial: 'S', transport: 'sata' }, {}],
+    [{ ...alike, transport: 'sas' }, { serial: 'T' }],
+  ] as const) {
+    const disks = [disk('sda', one), disk('sdb', { ...one, ...two })];
+    assert.equal(choose(disks, { disk: { path: '/dev/sdb' } }).chosen?.name, 'sdb', JSON.stringify(one));
+    assert.equal(choose(disks).chosen, undefined);
+  }
+});
+
+test('a serial below wipe that a refused disk has too erases neither', () => {
+  const twins = [full('sda', { serial: 'S', readOnly: true }), full('sdb', { serial: 'S', size: 9 * GB })];
+  assert.equal(
+    choose(twins, { wipe: 'S' }).reason,
+    'the wipe setting matches several disks: /dev/sda, /dev/sdb',
+  );
+  assert.equal(choose(twins, { wipe: 'S', disk: { size: '9GB' } }).chosen?.name, 'sdb');
+  assert.equal(choose(twins, { wipe: ['S', 'all'] }).chosen?.name, 'sdb');
+  assert.equal(choose(twins, { wipe: 'S' }, { medium: ['sda'] }).chosen?.name, 'sdb');
+});
+
+test('a link by id that fits two disks chooses neither, a link by place does', () => {
+  const twins = ['sda', 'sdb'].map((name) => disk(name, { serial: 'S', transport: 'usb' }));
+  const by = (path: string) => choose(twins, { disk: { path } }, { resolved: { [path]: '/dev/sdb' } });
+  assert.match(by('/dev/disk/by-id/usb-Disk_One_S-0:0').reason ?? '', /fits several disks: .*sda, .*sdb/);
+  assert.equal(by('/dev/disk/by-path/pci-0:1').chosen?.name, 'sdb');
+});
+
+test('wipe is advised only where it helps, and as all for a disk without a serial', () => {
+  assert.match(choose([full('vda', { serial: undefined })]).fix ?? '', /wipe: all$/);
+  assert.match(choose([full('vda', { serial: undefined }), full('vdb')]).fix ?? '', /wipe: all, with disk:/);
+  assert.match(choose([full('sda', { size: GB })]).fix ?? '', /^connect a writable disk of at least 8 GB/);
+});

@@ -1,7 +1,7 @@
 /** Chooses the disk to install to: by an explicit rule, and with a reason for every refused disk. Pure. */
 import type { Disk } from '../media/disks.ts';
 import { bytesText } from '../media/progress.ts';
-import { isIdOf, onePathEach } from '../media/same-disk.ts';
+import { isIdOf, namesOne, onePathEach, twinsByLink } from '../media/same-disk.ts';
 import { type InstallSettings, sizeRange } from './settings.ts';
 
 export interface Surroundings {
@@ -53,11 +53,18 @@ export function chooseDisk(
   if (only !== undefined) {
     const [one, another] = meant;
     if (one !== undefined && another === undefined) {
-      return { judged, chosen: one.disk, reason: undefined, fix: undefined };
+      const others = judged.filter((it) => it !== one && !isMedium(it, surroundings));
+      const twins = asked
+        ? linkTwins(one, others, settings.disk.path)
+        : wipeTwins(one, others, settings.wipe);
+      if (twins.length === 0) return { judged, chosen: one.disk, reason: undefined, fix: undefined };
+      const all = judged.filter((it) => it === one || twins.includes(it));
+      const what = asked ? `${settings.disk.path} fits` : 'the wipe setting matches';
+      return none(`${what} several disks: ${names(all)}`, nameOneBy(all, judged));
     }
     const what = asked ? 'the rule matches' : empty.length > 0 ? 'there are' : 'the wipe setting matches';
     const kind = !asked && empty.length > 0 ? 'empty disks' : 'disks';
-    return none(`${what} several ${kind}: ${names(meant)}`, nameOneBy(meant));
+    return none(`${what} several ${kind}: ${names(meant)}`, nameOneBy(meant, judged));
   }
   if (judged.every((it) => isMedium(it, surroundings))) {
     const but = disks.length === 0 ? '' : ' but the one that the installer runs from';
@@ -76,8 +83,35 @@ export function chooseDisk(
     asked
       ? `the chosen disk cannot be used: ${names(candidates)}${also}`
       : `no disk is empty and large enough${also}`,
-    'connect an empty disk, or allow one to be wiped: install.yaml, wipe: <its serial>',
+    wayToRoom(candidates, surroundings),
   );
+}
+
+/** A serial below `wipe` that a refused disk has too may have meant that one. */
+function wipeTwins({ disk, wipes }: Judged, others: readonly Judged[], wipe: InstallSettings['wipe']) {
+  const ids = [wipe ?? []].flat().filter((word) => word.toLowerCase() === 'all' || isIdOf(disk, word));
+  const sharers = ids.map((id) => others.filter((it) => isIdOf(it.disk, id)));
+  return wipes.length === 0 || sharers.some((list) => list.length === 0) ? [] : sharers.flat();
+}
+
+function linkTwins({ disk }: Judged, others: readonly Judged[], path = ''): Judged[] {
+  return others.filter((it) => twinsByLink(path, disk, [it.disk]).length > 0);
+}
+
+/** `wipe` is advised only where it helps, and by a word that these disks have. */
+function wayToRoom(candidates: readonly Judged[], surroundings: Surroundings): string {
+  const erasable = candidates.filter(({ disk }) => isErasable(disk, surroundings));
+  if (erasable.length === 0) {
+    return `connect a writable disk of at least ${Math.ceil(surroundings.smallest / 1e9)} GB that is not in use and holds no seed`;
+  }
+  const allow = 'connect an empty disk, or allow one to be wiped: install.yaml,';
+  if (erasable.every(({ disk }) => disk.serial !== undefined)) return `${allow} wipe: <its serial>`;
+  return `${allow} wipe: all${erasable.length > 1 ? `, with ${BY_PLACE}` : ''}`;
+}
+
+/** Whether nothing but its data keeps a disk from being used. */
+export function isErasable(disk: Disk, surroundings: Surroundings): boolean {
+  return judge(disk, { disk: {}, wipe: 'all' }, surroundings).refusals.length === 0;
 }
 
 /** The same for one disk that somebody picked by hand: the rule and `wipe` are what they said. */
@@ -154,13 +188,14 @@ function likeModel(model: string, pattern: string): boolean {
   return new RegExp(`^${escaped.join('.*')}$`, 'i').test(model);
 }
 
+const BY_PLACE = 'disk: {path: /dev/disk/by-path/...}';
+
 /** By what they differ in: serials first, since names change from boot to boot. */
-function nameOneBy(list: readonly Judged[]): string {
-  const serials = list.map(({ disk }) => disk.serial?.toLowerCase());
-  const differ = !serials.includes(undefined) && new Set(serials).size === list.length;
-  return differ
+function nameOneBy(list: readonly Judged[], all: readonly Judged[]): string {
+  const disks = all.map(({ disk }) => disk);
+  return list.every(({ disk }) => namesOne(disks, disk.serial))
     ? 'name one by serial: install.yaml, disk: {serial: ...}'
-    : 'name one by its place: install.yaml, disk: {path: /dev/disk/by-path/...}';
+    : `name one by its place: install.yaml, ${BY_PLACE}`;
 }
 
 function names(list: readonly Judged[]): string {

@@ -107,10 +107,10 @@ test('r looks again and q leaves, at every question', () => {
   }
 });
 
-test('the medium cannot be chosen manually, nor a disk with data but no serial', () => {
+test('the medium cannot be chosen manually', () => {
   const nameless = DISKS.map((disk) => ({ ...disk, serial: undefined }));
   const situation = situationOf(nameless.slice(1));
-  for (const typed of ['1', '3', 'sdc', '/dev/sdc']) {
+  for (const typed of ['3', 'sdc', '/dev/sdc']) {
     assert.equal(answer(situation, begin(situation), typed).at, 'pick', typed);
   }
 });
@@ -127,4 +127,35 @@ test('no line is wider than a console, and none controls it', () => {
     text.split('\n').filter((line) => line.length > 100),
     [],
   );
+});
+
+const USED = DISKS[1] as Disk;
+
+test('a disk with data and no serial that can be typed is erased for its name, not for a yes', () => {
+  for (const serial of [undefined, '\u00ff\u0001']) {
+    const situation = situationOf([{ ...USED, serial }]);
+    assert.match(transcript(situation, '1', 'yes'), /name of the disk \(\/dev\/sda\).*\[confirm\]\n$/s);
+    for (const word of ['sda', '/dev/sda'])
+      assert.match(transcript(situation, '1', word), /\[go \/dev\/sda\]/);
+  }
+  assert.match(transcript(situationOf([{ ...USED, serial: undefined }], { wipe: 'all' }), 'YES'), /\[go /);
+});
+
+test('a serial that two disks have chooses neither, and their numbers do', () => {
+  const situation = situationOf([USED, { ...USED, name: 'sdd', path: '/dev/sdd' }]);
+  assert.match(transcript(situation, 'phyf1234'), /Several disks.*\n {2}1 .*sda.*\n {2}2 .*sdd.*\n\[pick\]/);
+  assert.match(transcript(situation, '2', 'PHYF1234'), /\[go \/dev\/sdd\]/);
+});
+
+test('a number means that line of the table, also when it is the serial of an earlier disk', () => {
+  const situation = situationOf([
+    { ...USED, serial: '2' },
+    { ...USED, name: 'sdd', path: '/dev/sdd' },
+  ]);
+  assert.match(transcript(situation, '2'), /will be installed to \/dev\/sdd/);
+});
+
+test('a serial that is too long for its column is shown whole below it', () => {
+  const serial = 'drive-scsi0-0-0-0-of-some-hypervisor';
+  assert.ok(transcript(situationOf([{ ...USED, serial }])).includes(serial));
 });

@@ -5,8 +5,8 @@
 
 import type { Disk } from '../media/disks.ts';
 import { isIdOf } from '../media/same-disk.ts';
-import { type Choice, type Judged, judge, type Surroundings } from './choose.ts';
-import { confirmScreen, diskScreen, refusalScreen } from './screens.ts';
+import { type Choice, isErasable, type Judged, judge, type Surroundings } from './choose.ts';
+import { confirmScreen, diskScreen, diskText, refusalScreen } from './screens.ts';
 import type { InstallSettings } from './settings.ts';
 
 export type Dialogue =
@@ -44,7 +44,8 @@ export function begin(situation: Situation): Dialogue {
     };
   }
   if (judged !== undefined) return confirm(situation, judged, disks);
-  return pick([...disks, ...refusalScreen(choice), '']);
+  const mayPick = choice.judged.some(({ disk }) => isErasable(disk, situation.surroundings));
+  return pick([...disks, ...refusalScreen(choice), ...(mayPick ? ['Or choose a disk here.'] : []), '']);
 }
 
 /** @param typed a line, without its break */
@@ -53,44 +54,64 @@ export function answer(situation: Situation, now: Dialogue, typed: string): Dial
   if (/^q(uit)?$/i.test(said)) return { at: 'leave' };
   if (/^r(escan)?$/i.test(said)) return { at: 'rescan' };
   if (now.at === 'confirm') {
-    if (said === now.word || (now.word !== 'yes' && isIdOf(now.disk, said)))
-      return { at: 'go', show: [], disk: now.disk };
+    if (confirms(now, said)) return { at: 'go', show: [], disk: now.disk };
     if (said === '' || /^no?$/i.test(said))
       return pick(['Nothing was done.', '', ...diskScreen(situation.choice), '']);
     return { ...now, show: [`That is not ${now.word}.`] };
   }
   if (now.at !== 'pick') return now;
+  if (said === '') return pick([...diskScreen(situation.choice), '']);
   const { judged } = situation.choice;
-  const picked = judged.find(
-    ({ disk }, index) =>
-      said !== '' &&
-      ([String(index + 1), disk.path, disk.name, ...disk.otherPaths].includes(said) || isIdOf(disk, said)),
+  const byName = judged.filter(({ disk }, index) =>
+    [String(index + 1), disk.path, disk.name, ...disk.otherPaths].includes(said),
   );
+  const meant = byName.length > 0 ? byName : judged.filter(({ disk }) => isIdOf(disk, said));
+  const [picked, another] = meant;
   if (picked === undefined) return pick([`There is no disk ${JSON.stringify(said)}.`]);
-  // Typing the serial at the console allows the wipe; all other rules still apply.
-  const { serial } = picked.disk;
-  const { wipe } = situation.settings;
-  const allowed = { ...situation.settings, wipe: serial === undefined ? wipe : [wipe ?? [], serial].flat() };
-  const now2 = judge(picked.disk, allowed, situation.surroundings);
-  if (now2.refusals.length > 0) {
-    return pick([`${picked.disk.path} cannot be used:`, ...now2.refusals.map((reason) => `  - ${reason}`)]);
+  if (another !== undefined) {
+    const lines = meant.map((it) => `  ${judged.indexOf(it) + 1}  ${diskText(it.disk)}`);
+    return pick(['Several disks have this serial or WWN. Type the number of one:', ...lines]);
   }
-  return confirm(situation, now2, []);
+  // What is typed to confirm allows the wipe; all other rules still apply.
+  const allowed = judge(picked.disk, { disk: {}, wipe: 'all' }, situation.surroundings);
+  if (allowed.refusals.length > 0) {
+    return pick([
+      `${picked.disk.path} cannot be used:`,
+      ...allowed.refusals.map((reason) => `  - ${reason}`),
+      'Choose another disk, or connect one and type r.',
+    ]);
+  }
+  return confirm(situation, allowed, []);
 }
 
 function pick(show: readonly string[]): Dialogue {
   return { at: 'pick', show, ask: 'Number of the disk to install to, r to look again, q to leave: ' };
 }
 
-/** Data is destroyed only for a serial that was typed; an empty disk takes a yes. */
-function confirm({ name }: Situation, { disk, wipes }: Judged, before: readonly string[]): Dialogue {
-  const word = wipes.length > 0 && disk.serial !== undefined ? disk.serial : 'yes';
-  const what = word === 'yes' ? 'yes' : `the serial of the disk (${word})`;
+function confirm(situation: Situation, judged: Judged, before: readonly string[]): Dialogue {
+  const { disk, wipes } = judged;
+  const word = wordFor(judged, situation);
+  const what = word === 'yes' ? 'yes' : `the ${word === disk.path ? 'name' : 'serial'} of the disk (${word})`;
   return {
     at: 'confirm',
-    show: [...before, ...confirmScreen(disk, wipes, name), ''],
+    show: [...before, ...confirmScreen(disk, wipes, situation.name), ''],
     ask: `Type ${what} to install, Enter to choose another: `,
     disk,
     word,
   };
+}
+
+/**
+ * Data is destroyed only for a typed serial, or for the name of a disk without a serial that a keyboard has. A yes is
+ * enough for an empty disk, and for one without a serial that the settings allow to wipe.
+ */
+function wordFor({ disk, wipes }: Judged, { settings, surroundings }: Situation): string {
+  if (wipes.length === 0) return 'yes';
+  if (disk.serial !== undefined) return /^[ -~]+$/.test(disk.serial) ? disk.serial : disk.path;
+  return judge(disk, settings, surroundings).refusals.length === 0 ? 'yes' : disk.path;
+}
+
+function confirms({ disk, word }: { readonly disk: Disk; readonly word: string }, said: string): boolean {
+  if (word === 'yes') return said.toLowerCase() === word;
+  return said === word || isIdOf(disk, said) || (word === disk.path && said === disk.name);
 }

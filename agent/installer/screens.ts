@@ -6,6 +6,7 @@ import { printable, table } from '../terminal/table.ts';
 import type { Choice, Judged } from './choose.ts';
 
 const WIDTH = 79;
+const SERIAL_WIDTH = 24;
 
 /** The disks, what may not be written to and why. */
 export function diskScreen({ judged, chosen }: Choice): string[] {
@@ -17,7 +18,7 @@ export function diskScreen({ judged, chosen }: Choice): string[] {
       disk.path,
       bytesText(disk.size),
       disk.model?.slice(0, 20),
-      disk.serial?.slice(0, 24),
+      disk.serial?.slice(0, SERIAL_WIDTH),
       disk.transport,
     ]),
   );
@@ -27,10 +28,11 @@ export function diskScreen({ judged, chosen }: Choice): string[] {
 
 function stateLines(it: Judged | undefined): string[] {
   if (it === undefined) return [];
-  const { otherPaths } = it.disk;
+  const { otherPaths, serial = '' } = it.disk;
   const said = it.refusals.length > 0 ? it.refusals : it.wipes.map((what) => `WILL BE DESTROYED: ${what}`);
   const also = otherPaths.length > 0 ? [`the same disk as ${otherPaths.join(', ')}`] : [];
-  return [...also, ...(said.length > 0 ? said : ['empty'])].flatMap((text) =>
+  const whole = serial.length > SERIAL_WIDTH ? [`its whole serial is ${serial}`] : [];
+  return [...also, ...whole, ...(said.length > 0 ? said : ['empty'])].flatMap((text) =>
     folded(`     - ${text}`, '       '),
   );
 }

@@ -1,10 +1,10 @@
 import * as path from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { type BlockDevice, DeviceFault, type FaultKind } from '../../agent/media/device.ts';
+import { type BlockDevice, DeviceFault } from '../../agent/media/device.ts';
 import type { Disk } from '../../agent/media/disks.ts';
 import { bytesText, meterLine } from '../../agent/media/progress.ts';
 import { listDisks, lookAt, lookAtOpened } from '../../agent/media/read-disks.ts';
-import { type ExitName, OperatorError } from '../errors.ts';
+import { OperatorError } from '../errors.ts';
 import {
   assertFlashable,
   assertMayWipe,
@@ -13,8 +13,10 @@ import {
   losses,
   proposed,
   refusals,
+  twinWarning,
   wipeWord,
 } from '../flash/devices.ts';
+import { asOperatorError } from '../flash/fault.ts';
 import { type FlashOptions, flash } from '../flash/flash.ts';
 import { assertSeedExists, assertTakesSeed, putSeed } from '../flash/seed-onto.ts';
 import { besides, openSource } from '../flash/source.ts';
@@ -80,13 +82,15 @@ async function runFlash(
     throw new OperatorError({
       code: 'usage',
       message: 'no image given',
-      fix: `${COMMAND} flash ${device} <image.img.zst>`,
+      fix: `${COMMAND} flash ${pasteable([device])} <image.img.zst>`,
     });
   }
   context.stopWithin(STOP_MS);
   const place = await resolved(device);
   const { kind } = await places.standingAt(place);
   const disk = assertFlashable(disks, place, rules, kind);
+  const warning = twinWarning(disks, disk, device);
+  if (warning !== undefined) context.note(`clusteros: ${warning}`);
   if (flags.key !== undefined) await assertSigned(context, image, flags.key);
   if (flags.seed !== undefined) {
     await assertSeedExists(flags.seed);
@@ -281,20 +285,4 @@ async function inPhases<T>(
   } finally {
     await Promise.allSettled(steps);
   }
-}
-
-const EXITS: Readonly<Partial<Record<FaultKind, ExitName>>> = {
-  busy: 'usage',
-  denied: 'usage',
-  'too-small': 'usage',
-};
-
-function asOperatorError(fault: DeviceFault): OperatorError {
-  return new OperatorError({
-    code: `flash.${fault.kind}`,
-    exit: EXITS[fault.kind] ?? 'storage',
-    message: fault.message,
-    fix: fault.fix,
-    cause: fault,
-  });
 }

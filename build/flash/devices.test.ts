@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Disk, parseLsblk } from '../../agent/media/disks.ts';
-import { assertFlashable, assertMayWipe, deviceTable, proposed, refusals } from './devices.ts';
+import { assertFlashable, assertMayWipe, deviceTable, proposed, refusals, twinWarning } from './devices.ts';
 
 function disksOf(...devices: Record<string, unknown>[]): Disk[] {
   const blockdevices = devices.map((it) => ({ type: 'disk', size: 16e9, ...it }));
@@ -135,4 +135,13 @@ test('the error for a path that is not a disk says what it is, with a fix', () =
   assert.match(said('/dev/loop3', 'block'), /--allow-loop$/);
   assert.match(said('/tmp/x.img', 'file'), /it is a file; the device comes first/);
   assert.match(said('/dev/null', 'character'), /not a disk of this machine; choose one/);
+});
+
+test('of two sticks with one serial, a path names one with a warning, and a link by id neither', () => {
+  const disks = disksOf(stick, { ...stick, name: 'sdc' }, system);
+  const [own, one] = disks;
+  assert.ok(own && one);
+  assert.match(twinWarning(disks, one, '/dev/sdb') ?? '', /same serial as \/dev\/sdc/);
+  assert.throws(() => twinWarning(disks, one, '/dev/disk/by-id/usb-Ultra_Fit_4C53-0:0'), /fits several/);
+  assert.equal(twinWarning(disks, own, '/dev/disk/by-id/ata-SYS'), undefined);
 });

@@ -1,7 +1,7 @@
 /** Which devices may be flashed, and why the others may not. Pure. */
 import type { Disk } from '../../agent/media/disks.ts';
 import { bytesText } from '../../agent/media/progress.ts';
-import { isIdOf } from '../../agent/media/same-disk.ts';
+import { isIdOf, twinsByLink } from '../../agent/media/same-disk.ts';
 import { OperatorError } from '../errors.ts';
 import { pasteable } from '../host.ts';
 
@@ -129,6 +129,31 @@ export function assertFlashable(
         ? `unmount it first: sudo umount ${disk.path}*`
         : 'use another device',
   });
+}
+
+/**
+ * What the operator should know when another device has the serial of this one.
+ *
+ * @param named the device as it was typed
+ * @throws OperatorError `flash.device` when that name fits the other one too
+ */
+export function twinWarning(disks: readonly Disk[], disk: Disk, named: string): string | undefined {
+  const alike = twinsByLink(named, disk, disks);
+  if (alike.length > 0) {
+    throw new OperatorError({
+      code: 'flash.device',
+      message: `${named} fits several devices: ${[disk, ...alike].map(({ path }) => path).join(', ')}`,
+      evidence: deviceTable([disk, ...alike], {}),
+      fix: 'name one by its path, or unplug the others',
+    });
+  }
+  const twins = twinsOf(disk, disks);
+  return twins && `${disk.path} has the same serial as ${twins}: only the path tells them apart`;
+}
+
+function twinsOf({ path, serial }: Disk, disks: readonly Disk[]): string | undefined {
+  const twins = disks.filter((it) => it.path !== path && serial !== undefined && isIdOf(it, serial));
+  return twins.map((it) => it.path).join(', ') || undefined;
 }
 
 function standing(disk: Disk, rules: FlashRules): string {

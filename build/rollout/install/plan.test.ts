@@ -139,3 +139,18 @@ test('a machine that stays silent is given up, and another host key is never awa
   await assert.rejects(following('ssh.unreachable'), { code: 'install.lost', fix: /a stick or a disc/ });
   await assert.rejects(following('ssh.host-key'), { code: 'ssh.host-key' });
 });
+
+test('a serial that two disks have, in any case of letters, is not handed to the installer', () => {
+  const twins = (wwn?: string) => ({
+    devices: disks({ serial: 'ab', wwn }, { name: 'sdb', serial: 'AB', size: 4e11 }),
+  });
+  assert.throws(() => plan(twins()), /no serial of its own/);
+  const { seed } = plan(twins('0x51')).handover;
+  assert.match(seed.at(-1)?.text ?? '', /"disk":\{"serial":"0x51"\}/);
+});
+
+test('the advice for a used disk without a serial is wipe: all in the inventory', () => {
+  assert.throws(() => plan({ devices: disks({}) }, { wipe: undefined }), {
+    fix: /in the inventory, wipe: all$/,
+  });
+});

@@ -3,6 +3,7 @@ import { ZodError } from 'zod';
 import { chooseDisk } from '../../../agent/installer/choose.ts';
 import { diskScreen } from '../../../agent/installer/screens.ts';
 import { type Disk, parseLsblk } from '../../../agent/media/disks.ts';
+import { namesOne } from '../../../agent/media/same-disk.ts';
 import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
 import { checkHostname, checkSeed } from '../../../firstboot/checks.ts';
 import { SEED_LABEL, type SeedInput, seedFiles } from '../../../firstboot/seed.ts';
@@ -151,20 +152,20 @@ function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machi
   const disks = parseLsblk(said('devices')).map((disk) => ({ ...disk, uses: [] }));
   const resolved = rule.path === undefined ? {} : { [rule.path]: said('resolved') || rule.path };
   const choice = chooseDisk(disks, { disk: rule, wipe }, { smallest, medium: [], resolved });
-  const { chosen: disk, reason = '' } = choice;
+  const { chosen: disk, reason = '', fix = '' } = choice;
   const evidence = diskScreen(choice).join('\n');
   if (disk === undefined)
     throw no(
       'disk',
       reason.replace(INSTALL_SETTINGS, 'the inventory'),
-      'name it in the inventory: disk: {serial: SERIAL}, and wipe: SERIAL to erase its data',
+      fix.replace(`${INSTALL_SETTINGS},`, 'in the inventory,').replace(INSTALL_SETTINGS, 'the inventory'),
       evidence,
     );
   // Another kernel may give the name /dev/sda to another disk.
-  const { serial } = disk;
-  if (serial !== undefined && choice.judged.filter((it) => it.disk.serial === serial).length === 1)
-    return { disk, rule: { serial } };
+  const all = choice.judged.map((it) => it.disk);
+  if (namesOne(all, disk.serial)) return { disk, rule: { serial: disk.serial } };
   if (disks.length === 1 || isByPlace(rule)) return { disk, rule };
+  if (namesOne(all, disk.wwn)) return { disk, rule: { serial: disk.wwn } };
   throw no(
     'disk',
     `${disk.path} has no serial of its own, and may have another name in the installer`,

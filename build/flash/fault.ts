@@ -1,0 +1,19 @@
+import type { DeviceFault, FaultKind } from '../../agent/media/device.ts';
+import { type ExitName, OperatorError } from '../errors.ts';
+
+const EXITS: Readonly<Partial<Record<FaultKind, ExitName>>> = {
+  busy: 'usage',
+  denied: 'usage',
+  'too-small': 'usage',
+};
+
+/** What a device did wrong, with the exit code of `flash`. */
+export function asOperatorError(fault: DeviceFault): OperatorError {
+  return new OperatorError({
+    code: `flash.${fault.kind}`,
+    exit: EXITS[fault.kind] ?? 'storage',
+    message: fault.message,
+    fix: fault.fix,
+    cause: fault,
+  });
+}
