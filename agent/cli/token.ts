@@ -71,11 +71,14 @@ export async function tokenRevoke(
 export function tokenTable(tokens: readonly TokenView[], now: Date): string[] {
   return table(
     ['TOKEN', 'USES LEFT', 'EXPIRES', 'NOTE'],
-    tokens.map(({ id, usesLeft, expires, note }) => [
-      id,
-      String(usesLeft),
-      Date.parse(expires) <= now.getTime() ? `expired ${expires}` : expires,
-      note,
-    ]),
+    tokens.map((token) => [token.id, String(token.usesLeft), endOf(token, now), token.note]),
   );
+}
+
+/** Members go by `expired`, which no clock decides: it may differ from the date in both directions. */
+function endOf({ expired, expires, usesLeft }: TokenView, now: Date): string {
+  const isPast = Date.parse(expires) <= now.getTime();
+  if (expired) return isPast ? `expired ${expires}` : `expired early (was ${expires})`;
+  if (usesLeft <= 0) return `used up (was ${expires})`;
+  return isPast ? `still valid (was ${expires})` : expires;
 }
