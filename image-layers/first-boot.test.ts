@@ -172,3 +172,70 @@ test('a volume with another file system is ignored and does not hide a seed', (t
   assert.deepEqual([changed.status, changed.stdout], [1, '']);
   assert.match(changed.stderr, /holds ext4; expected FAT or ISO 9660/);
 });
+
+/** mount-seed on a machine whose volumes hold these files. A volume that is called late appears while udev settles. */
+function seedAmong(
+  t: TestContext,
+  volumes: Readonly<Record<string, string>>,
+  prepare?: (it: Machine) => void,
+) {
+  const it = machine(t);
+  for (const [name, file] of Object.entries(volumes)) it.put(`volumes/${name}/${file}`, name);
+  const lines = (names: string[]) => names.map((name) => `/dev/${name} vfat CIDATA\n`).join('');
+  it.put('all', lines(Object.keys(volumes)));
+  it.put('seen', lines(Object.keys(volumes).filter((name) => name !== 'late')));
+  it.put('mountinfo', '');
+  it.stub('lsblk', `case "$*" in *FSTYPE*) cat ${it.at('seen')} ;; esac`);
+  it.stub('udevadm', `case "$*" in *exit-if*) ;; *) cp ${it.at('all')} ${it.at('seen')} ;; esac`);
+  it.stub('blkid', 'echo vfat');
+  it.stub('umount', 'rm -r "$1"/*');
+  it.stub(
+    'mount',
+    `rm -rf "$6"/*; cp -r ${it.at('volumes')}/\${5##*/}/* "$6"; echo "1 1 0:0 / $6 ro - vfat $5 ro" >>${it.at('mountinfo')}`,
+  );
+  prepare?.(it);
+  const script = it.script('mount-seed');
+  writeFileSync(script, readFileSync(script, 'utf8').replace('/proc/self/mountinfo', it.at('mountinfo')));
+  // udev starts it again for each volume.
+  for (const _ of [1, 2])
+    execFileSync(script, { env: { PATH: `${it.at('bin')}:/usr/bin:/bin` }, stdio: 'pipe' });
+  const mounts = [...(it.read('mountinfo') ?? '').matchAll(/\/seed ro - vfat \/dev\/(\w+)/g)];
+  return { mounts: mounts.map(([, name]) => name).join(), notice: it.read('run/clusteros/seeds-ignored') };
+}
+
+type Machine = ReturnType<typeof machine>;
+
+test("the seed with a key or token wins over a hypervisor's drive in any order, with a notice", (t) => {
+  for (const ours of ['clusteros/cluster.key', 'CLUSTEROS/CLUSTER.TOKEN', 'clusteros/node.yaml']) {
+    for (const volumes of [
+      { sr0: 'user-data', vdb: ours },
+      { vdb: ours, sr0: 'user-data' },
+    ]) {
+      const { mounts, notice } = seedAmong(t, volumes);
+      assert.equal(mounts, 'vdb');
+      assert.match(notice ?? '', /\/dev\/vdb is the seed, and nothing is read from \/dev\/sr0;/);
+    }
+  }
+  assert.equal(seedAmong(t, { sda: 'clusteros/node.yaml', sdb: 'clusteros/cluster.key' }).mounts, 'sdb');
+  assert.equal(seedAmong(t, { sda: 'clusteros/cluster.key', sdb: 'clusteros/cluster.key' }).mounts, 'sda');
+  assert.deepEqual(seedAmong(t, { sr0: 'user-data' }), { mounts: 'sr0', notice: undefined });
+});
+
+test("a seed on a slow drive replaces a hypervisor's drive", (t) => {
+  assert.equal(seedAmong(t, { sr0: 'user-data', late: 'clusteros/cluster.key' }).mounts, 'sr0,late');
+});
+
+test("another drive overrides the live medium's seed, but a hypervisor's does not hide its key", (t) => {
+  const live = (it: Machine) => it.put('run/clusteros/live/medium.env', 'MEDIUM=/dev/sda\n');
+  const among = (sda: string, sr0: string) => seedAmong(t, { sda, sr0 }, live);
+  assert.deepEqual(among('clusteros/node.yaml', 'user-data'), { mounts: 'sr0', notice: undefined });
+  assert.equal(among('clusteros/cluster.key', 'clusteros/install.yaml').mounts, 'sr0');
+  assert.equal(among('clusteros/cluster.key', 'user-data').mounts, 'sda');
+});
+
+test("a hypervisor's drive that hides the seed of the installation is reported", (t) => {
+  const { notice } = seedAmong(t, { sr0: 'user-data' }, (it) =>
+    it.put('var/lib/clusteros/seed/user-data', ''),
+  );
+  assert.match(notice ?? '', /sr0 .* hides the seed of the installation/);
+});

@@ -5,6 +5,7 @@ import {
   USER_DATA_APPLIED,
 } from '../firstboot/cloud-config.ts';
 import type { LayerFile } from './layer.ts';
+import { MOUNT_SEED } from './mount-seed.ts';
 
 /** What happens once, on the machine itself: its host key, its name, its seed. Part of the layer `base`. */
 export const FIRST_BOOT_FILES: readonly LayerFile[] = [
@@ -91,72 +92,7 @@ ExecStart=/usr/lib/clusteros/name-node
 WantedBy=sysinit.target
 `,
   },
-  {
-    path: '/usr/lib/clusteros/mount-seed',
-    mode: 0o755,
-    text: `#!/bin/sh
-# Mounts the seed, a volume labelled CIDATA, where cloud-init and the node agent look for it. No seed is fine: a
-# machine that was installed from a medium keeps what cloud-init reads of it.
-set -eu
-seed=/run/clusteros/seed
-kept=/var/lib/clusteros/seed
-live=/run/clusteros/live/medium.env
-disk_of() { lsblk --noheadings --nodeps --output PKNAME "$1" | grep . || basename "$1"; }
-# As findmnt(8) says it, without starting it: the source, and of a bind mount its folder.
-mounted=
-while read -r _ _ _ folder place rest; do
-  [ "$place" = "$seed" ] || continue
-  rest=\${rest#* - }
-  rest=\${rest#* }
-  mounted=\${rest%% *}
-  [ "$folder" = / ] || mounted="$mounted[$folder]"
-done </proc/self/mountinfo
-# udev starts this once more for the volume that is mounted; only a live system looks for a better one.
-case $mounted in '' | *"[$kept]") ;; *) [ -r "$live" ] || exit 0 ;; esac
-udevadm settle --timeout=30 --exit-if-exists=/dev/disk/by-label/CIDATA || true
-medium=
-if [ -r "$live" ]; then
-  . "$live"
-  medium=$(disk_of "$MEDIUM")
-fi
-best=
-# Whoever can plug a volume in chooses its bytes. Two file systems are read, and no driver of another one.
-for device in $(lsblk --raw --noheadings --output PATH,FSTYPE,LABEL |
-  sed -n 's/ \\(vfat\\|iso9660\\) \\(CIDATA\\|cidata\\)$//p'); do
-  best=\${best:-$device}
-  # The stick that a live system runs from has a seed too; one on another drive comes before it.
-  if [ -n "$medium" ] && [ "$(disk_of "$device")" != "$medium" ]; then
-    best=$device
-    break
-  fi
-done
-if [ -z "$best" ]; then
-  [ -n "$mounted" ] || [ ! -d "$kept" ] || {
-    mkdir -p -m 0700 "$seed"
-    mount --bind -o ro,nosuid,nodev,noexec "$kept" "$seed"
-  }
-  exit 0
-fi
-# The first seed stays, unless it is the kept one or that of the live medium.
-case $mounted in
-'' | *"[$kept]") ;;
-"$best") exit 0 ;;
-*) [ -n "$medium" ] && [ "$(disk_of "$mounted")" = "$medium" ] || exit 0 ;;
-esac
-mkdir -p -m 0700 "$seed"
-type=$(blkid -p -o value -s TYPE "$best")
-# FAT knows no owners, ISO 9660 without Rock Ridge neither; the key on them is root's alone.
-case $type in
-vfat) owners=umask=0077 ;;
-iso9660) owners=mode=0400,dmode=0500 ;;
-*)
-  echo "clusteros: $best is labelled CIDATA but holds $type; expected FAT or ISO 9660" >&2
-  exit 1
-  ;;
-esac
-exec mount -t "$type" -o "ro,nosuid,nodev,noexec,$owners" "$best" "$seed"
-`,
-  },
+  MOUNT_SEED,
   {
     path: '/usr/lib/clusteros/admit-user-data',
     mode: 0o755,
