@@ -14,7 +14,7 @@ test('an expired Release names the clock, and the same command with the official
   const error = explain(`E: Release file for ${URL} is expired (invalid since 9d 1h 2min 3s).`);
   assert.equal(error?.code, 'mirror.expired');
   assert.match(error.message, /has expired.*2031-02-03 04:05 UTC/);
-  assert.ok(error.fix?.endsWith(AGAIN), error.fix);
+  assert.equal(error.fix?.slice(-AGAIN.length), AGAIN);
 });
 
 test('a Release or a signature from the future blames the clock, not the keyring', () => {
