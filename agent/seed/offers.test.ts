@@ -113,3 +113,11 @@ test('lines that cloud-init would silently ignore are reported with their positi
   put('user-data', 'users: [{name: anna, passwd: secret}]\n');
   assert.match((await told())[1]?.[1] ?? '', /^user-data:1:1: expected #cloud-config as the first line/);
 });
+
+test('a second volume labelled CIDATA is reported', async (t) => {
+  const { paths } = makeSandbox(t);
+  mkdirSync(paths.run, { recursive: true });
+  writeFileSync(path.join(paths.run, 'seeds-ignored'), 'several volumes\n');
+  const [offer] = await collectOffers(paths, {});
+  assert.deepEqual([offer?.item, offer?.content], ['another seed', { ignored: 'several volumes' }]);
+});

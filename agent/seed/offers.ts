@@ -18,6 +18,7 @@ import {
   NODE_FILES,
   SEED_FOLDER,
 } from './names.ts';
+import { otherVolumeOffers, otherVolumesFile } from './other-volumes.ts';
 import { heldSettingsFile } from './store.ts';
 import { tokenFile } from './token-file.ts';
 
@@ -68,6 +69,7 @@ async function seedOffers(paths: Paths): Promise<Offer[]> {
     ...told.map(({ name, reason }) => ignoredOffer(name.replace(`${SEED_FOLDER}/`, ''), folder, reason)),
     ...strange.map((name) => ignoredOffer(name, folder, NOT_OURS)),
     ...cloud,
+    ...(await otherVolumeOffers(paths)),
   ];
 }
 
@@ -198,6 +200,7 @@ export async function offersMark(paths: Paths): Promise<string> {
   const { root, inside } = await listSeed(paths);
   const entries = [
     userDataIgnored(paths),
+    otherVolumesFile(paths),
     cloudStatus(paths, 'status.json'),
     cloudStatus(paths, 'result.json'),
     paths.config,
