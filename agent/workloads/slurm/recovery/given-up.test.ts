@@ -21,3 +21,9 @@ test('a node tells of a job that it has cancelled for a launch that it could not
 test('a job that a node has cancelled for another reason, or has run, is not among them', () => {
   assert.deepEqual(answer(cancelled(7), launched(8), unconfirmed(8), cancelled(8)), []);
 });
+
+test('the lines of SLURM 25.11, which names a job by JobId and SLUID, mean the same', () => {
+  const lines = [unconfirmed(7), cancelled(7), launched(8), unconfirmed(8), cancelled(8)];
+  for (const name of ['JobId=$1', 'JobId=$1 SLUID=s5K1KKYAYG5D00'])
+    assert.deepEqual(answer(...lines.map((line) => line.replace(/job (\d+)/, name))), [['7', 59_000]]);
+});

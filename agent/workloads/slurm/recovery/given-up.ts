@@ -32,9 +32,9 @@ export function givenUpIn(said: readonly Said[], wallMs: number): JobAges {
             .map((job) => [job, atMs] as const) ?? [],
       ),
     );
-  const unconfirmed = timesOf(/^error: Could not confirm batch launch for job (\d+),/);
-  const launched = timesOf(/^Launching batch job (\d+) /);
-  return [...timesOf(/^Could not launch job (\d+) and not able to requeue it/)]
+  const unconfirmed = timesOf(/^error: Could not confirm batch launch for (?:job |JobId=)(\d+)\b/);
+  const launched = timesOf(/^Launching batch (?:job |JobId=)(\d+) /);
+  return [...timesOf(/^Could not launch (?:job |JobId=)(\d+) (?:SLUID=\S+ )?and not able to requeue it/)]
     .filter(([job]) => unconfirmed.has(job) && !launched.has(job))
     .map(([job, atMs]): JobAges[number] => [job, wallMs - atMs])
     .slice(-MOST);
