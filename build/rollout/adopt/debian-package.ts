@@ -1,10 +1,10 @@
 /** A Debian package without Debian's tools: an archive of two tar files. Source: deb(5). */
 import { createZstdCompress } from 'node:zlib';
 import type { LayerFile, LayerLink } from '../../../image-layers/layer.ts';
-import { layerEntries, writeLayer } from '../../assemble/docker/layer-tar.ts';
 import { applyOverlay } from '../../assemble/tree/overlay.ts';
 import { writeAt } from '../../assemble/write-at.ts';
 import { files } from '../../host.ts';
+import { gnuTar } from './gnu-tar.ts';
 
 interface PackageContent {
   /** `control`, `postinst` and others, by name. */
@@ -58,7 +58,7 @@ export async function writeDebianPackage(
       for (const { name, tree } of members) {
         const from = position + HEADER;
         let size = 0;
-        const tar = writeLayer(layerEntries(tree), signal);
+        const tar = gnuTar(tree, signal);
         for await (const bytes of compressed(tar)) {
           await writeAt(handle, bytes, from + size);
           size += bytes.length;
@@ -77,7 +77,7 @@ export async function writeDebianPackage(
 /** Of a member of the archive. */
 const HEADER = 60;
 
-async function* compressed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* compressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const zstd = createZstdCompress({ chunkSize: 1024 * 1024 });
   const feed = async () => {
     // A chunk may be used again for the next one: it is compressed by then.

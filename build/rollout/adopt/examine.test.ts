@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
 import { test } from 'node:test';
 import { loadDefinition } from '../../definition/load.ts';
+import { tryRun } from '../../host.ts';
 import { changesIn, examining } from './examine.ts';
 import { hostSoftware } from './host-software.ts';
 
@@ -53,7 +57,20 @@ tcp LISTEN 0 128 [::]:7946 [::]:*`,
   assert.deepEqual(changes(said, true).obstacles, []);
 });
 
-test('a path that a shell would read otherwise is refused', () => {
-  const file = { path: '/etc/a b', mode: 0o644, text: '' };
-  assert.throws(() => examining({ ...software, files: [file] }, false), { code: 'adopt.path' });
+test('a file of the machine is found under a name that is special to a shell', async (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'examine-test.'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const files = ['a b', 'a\\tb', 'a*'].map((name) => ({
+    path: path.join(folder, name),
+    mode: 0o644,
+    text: '',
+  }));
+  for (const file of files.slice(0, 2)) writeFileSync(file.path, '');
+  const own = { ...software, packages: [], links: [], files };
+  const { script, args = [] } = examining(own, false);
+  const { replaces } = changesIn(await tryRun(['sh', '-c', script, 'sh', ...args]), own, false);
+  assert.deepEqual(
+    replaces.filter((text) => text.includes(folder)),
+    [`the file ${folder}/a b`, `the file ${folder}/a\\tb`],
+  );
 });

@@ -1,6 +1,5 @@
 /** What it would change on a machine to become a node: a script that only looks, and what its words mean. Pure. */
-import { OperatorError } from '../../errors.ts';
-import { COMMAND, shellWord } from '../../host.ts';
+import { COMMAND } from '../../host.ts';
 import { FACT, sayingsIn } from '../facts.ts';
 import type { RemoteProgram } from '../remote-program.ts';
 import type { RemoteResult } from '../ssh.ts';
@@ -28,9 +27,9 @@ simulate() { [ -z "$absent" ] || ${APT} --simulate install $absent 2>&1; }
 if [ "$fresh" = fresh ] && ! simulate >/dev/null; then ${APT} update >/dev/null 2>&1; fi
 fact apt simulate
 present() {
-  for file in $files; do
+  printf '%s\\n' "$files" | while IFS= read -r file; do
     [ -e "$file" ] || [ -L "$file" ] || continue
-    grep -qxF "$file" ${OWN_FILES} || echo "$file"
+    grep -qxF "$file" ${OWN_FILES} || printf '%s\\n' "$file"
   done
 }
 fact present present
@@ -42,18 +41,8 @@ fact firewalls systemctl is-active ufw.service firewalld.service
 
 /** @param refresh whether apt may fetch the lists of its sources when they lack something */
 export function examining(software: HostSoftware, refresh: boolean): RemoteProgram {
-  const lists = [software.packages, pathsOf(software), RIVALS].map((words) => words.map(plain).join(' '));
+  const lists = [software.packages.join(' '), pathsOf(software).join('\n'), RIVALS.join(' ')];
   return { script: SCRIPT, args: [...lists, refresh ? 'fresh' : ''], whenAlone: 'end' };
-}
-
-/** Each becomes a word of the shell. The definition's schema refuses others in names, but not in paths. */
-function plain(word: string): string {
-  if (/^[\w@%+=:,./~-]+$/.test(word)) return word;
-  throw new OperatorError({
-    code: 'adopt.path',
-    message: `cannot bring ${shellWord(word)} to a machine that has a system: its name has unusual characters`,
-    fix: 'choose another path, under files: in the definition',
-  });
 }
 
 /** Of packages that the agent's own engines cannot run beside. */

@@ -17,9 +17,9 @@ if sshd -t 2>/dev/null; then systemctl try-reload-or-restart ssh.service; fi
 `;
 
 /** Diversions of files that the package no longer has. */
-const diversionsBut = (files: string) => `
-dpkg-divert --list | sed -n 's/^diversion of \\(.*\\) to .* by ${PACKAGE}$/\\1/p' | while read -r file; do
-  case " ${files} " in *" $file "*) continue ;; esac
+const diversionsBut = (words: string) => `
+LC_ALL=C dpkg-divert --list | LC_ALL=C sed -n 's/^diversion of \\(.*\\) to \\1\\.${ASIDE} by ${PACKAGE}$/\\1/p' | while IFS= read -r file; do
+  for kept in ${words}; do [ "$kept" != "$file" ] || continue 2; done
   dpkg-divert --quiet --package ${PACKAGE} --rename --remove "$file"
 done
 `;
@@ -67,7 +67,7 @@ done
     postinst: `#!/bin/sh
 set -eu
 [ "$1" = configure ] || exit 0
-${diversionsBut(shared.join(' '))}
+${diversionsBut(words(shared))}
 systemd-sysusers - <<'USERS'
 ${users.map(({ name, id, summary }) => `u ${name} ${id} "${summary}"\n`).join('')}USERS
 systemd-tmpfiles --create ${words(temporary.map(({ path }) => path))}

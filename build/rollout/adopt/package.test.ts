@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
@@ -67,4 +67,29 @@ test('dpkg reads the package, whose scripts are valid and whose bytes are the sa
   // dpkg would take a folder away with the last file that it knows there.
   const { stdout: listed } = await run(['dpkg-deb', '--contents', at('one.deb')]);
   assert.doesNotMatch(listed, / usr\/local\/(bin\/)?$/m);
+});
+
+test('dpkg installs files whose names are long, not ASCII, or special to a shell', async (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'package-test.'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const at = (name: string) => path.join(folder, name);
+  const names = [
+    'B\u00fcro 1 to 2.link',
+    'a\\x2db.mount',
+    "it's $(not) *",
+    'n'.repeat(200),
+    'n'.repeat(96),
+  ].sort();
+  const files = names.map((name) => ({ path: `/etc/${name}`, mode: 0o644, text: name }));
+  const control = {
+    control: 'Package: names\nVersion: 1\nArchitecture: all\nMaintainer: x\nDescription: x\n',
+  };
+  const links = [{ path: '/link', target: `etc/${'n'.repeat(200)}` }];
+  await writeDebianPackage(at('names.deb'), { control, files, links, programs: [] }, t.signal);
+  mkdirSync(at('root/var/lib/dpkg'), { recursive: true });
+  const alone = [`--root=${at('root')}`, `--log=${at('log')}`, '--force-not-root', '--force-bad-path'];
+  await run(['dpkg', ...alone, '--install', at('names.deb')]);
+  assert.deepEqual(readdirSync(at('root/etc')).sort(), names);
+  for (const name of names) assert.equal(readFileSync(at(`root/etc/${name}`), 'utf8'), name);
+  assert.equal(readFileSync(at('root/link'), 'utf8'), 'n'.repeat(200));
 });
