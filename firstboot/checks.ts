@@ -2,7 +2,10 @@ import { settingsSchema } from '../agent/config/settings.ts';
 import { readKey } from '../agent/identity/cluster-key.ts';
 import { describe, dotted, shown } from '../settings/mistakes.ts';
 import { networkMistakes } from '../settings/network-config.ts';
+import { withPastedCause } from '../settings/pasted.ts';
 import { NO_LOGIN_BY_CERTIFICATE, readPublicKey } from '../settings/ssh-keys.ts';
+import { timeZoneMistake } from '../settings/time-zones.ts';
+import { HOST_NAME, hostNameMistake, USER_NAME, userMistake } from './names.ts';
 import type { SeedInput } from './seed.ts';
 
 /** What is wrong with the values of a seed: all of it. Empty when nothing is. Never repeats a secret. */
@@ -10,13 +13,15 @@ export function checkSeed(input: SeedInput): string[] {
   const reason = input.clusterKey === undefined ? undefined : readKey(input.clusterKey).reason;
   return [
     ...(input.hostname === undefined ? [] : checkHostname(input.hostname)),
-    ...(/^[a-z_][a-z0-9_-]{0,30}$/.test(input.user) && input.user !== 'root'
-      ? []
-      : [`user ${shown(input.user)}: expected lowercase letters, digits, - and _, and not root`]),
+    ...said(
+      'user',
+      input.user,
+      USER_NAME.test(input.user)
+        ? userMistake(input.user)
+        : 'expected lowercase letters, digits, - and _, and not root',
+    ),
     ...input.authorizedKeys.flatMap(checkPublicKey),
-    ...(/^[A-Z][\w+-]*(\/[\w+-]+){0,2}$/.test(input.timezone)
-      ? []
-      : [`time zone ${shown(input.timezone)}: expected a name such as Europe/Berlin`]),
+    ...said('time zone', input.timezone, timeZoneMistake(input.timezone)),
     ...(reason === undefined ? [] : [`cluster key: ${reason}`]),
     ...(input.network === 'dhcp' ? [] : checkNetwork(input.network)),
     ...checkSettings(input),
@@ -25,9 +30,17 @@ export function checkSeed(input: SeedInput): string[] {
 
 /** RFC 1123 label. */
 export function checkHostname(name: string): string[] {
-  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)
-    ? []
-    : [`host name ${shown(name)}: expected lowercase letters, digits and inner dashes, 63 at most`];
+  return said(
+    'host name',
+    name,
+    HOST_NAME.test(name)
+      ? hostNameMistake(name)
+      : 'expected lowercase letters, digits and inner dashes, 63 at most',
+  );
+}
+
+function said(what: string, value: string, mistake: string | undefined): string[] {
+  return mistake === undefined ? [] : [`${what} ${shown(value)}: ${withPastedCause(mistake, value)}`];
 }
 
 /** By its position: an invalid key may be a secret, so it is not shown. */

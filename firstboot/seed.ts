@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { mayBeGroup } from '../settings/system-accounts.ts';
 import { render } from './templates.ts';
 
 /** What a seed is made of. Checked by {@link import('./checks.ts').checkSeed} before it is rendered. */
@@ -44,6 +45,7 @@ export function seedFiles(input: SeedInput): SeedFile[] {
     hostname: input.hostname,
     timezone: input.timezone,
     user: input.user,
+    joinsGroup: mayBeGroup(input.user),
     authorizedKeys: input.authorizedKeys,
   });
   const network = input.network === 'dhcp' ? undefined : input.network;

@@ -8,6 +8,8 @@ interface TemplateValues {
     readonly hostname: string | undefined;
     readonly timezone: string;
     readonly user: string;
+    /** The account takes the group of its name, which may exist already. */
+    readonly joinsGroup: boolean;
     readonly authorizedKeys: readonly string[];
   };
   'meta-data.hbs': { readonly instanceId: string; readonly hostname: string | undefined };

@@ -30,6 +30,7 @@ function machine(t: TestContext) {
   };
   const read = (place: string) => (existsSync(at(place)) ? readFileSync(at(place), 'utf8') : undefined);
   put('etc/passwd', 'root:x:0:0:root:/root:/bin/bash\n');
+  put('etc/group', 'root:x:0:\noperator:x:37:\n');
   for (const zone of ['Europe/Berlin', 'Etc/UTC']) put(`usr/share/zoneinfo/${zone}`, 'zone');
   for (const folder of ['etc/sudoers.d', 'var/lib/cloud', 'home']) mkdirSync(at(folder), { recursive: true });
   for (const name of ['useradd', 'hostname', 'chown', 'sync'])
@@ -85,6 +86,18 @@ test('the seed that clusteros-build writes is applied without cloud-init', (t) =
   assert.equal(it.read('etc/hostname'), 'rack-1\n');
   assert.equal(it.read('etc/timezone'), 'Europe/Berlin\n');
   assert.equal(it.read('etc/localtime'), 'zone');
+});
+
+test('an account with the name of a group gets that group, also from an older seed', (t) => {
+  const files = cloudFiles({ ...INPUT, user: 'operator' });
+  const userData = files['user-data'] ?? '';
+  assert.equal(parse(userData).users[0].primary_group, 'operator');
+  for (const text of [userData, userData.replace(/^ +primary_group.*\n/m, '')]) {
+    const it = machine(t);
+    it.seed({ ...files, 'user-data': text });
+    assert.equal(it.boot(), true);
+    assert.match(it.calls()[1] ?? '', /^useradd .* --gid=operator operator$/);
+  }
 });
 
 test('a seed without host name or SSH key gives an account without a key', (t) => {

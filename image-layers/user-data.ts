@@ -79,6 +79,7 @@ while IFS= read -r line || [ -n "$line" ]; do
     [ -z "$user" ] || exit 0
     word "\${line#*: }" && user=$word
     ;;
+  users:'    primary_group: '*) word "\${line#*: }" && [ "$word" = "$user" ] || exit 0 ;;
   [uk]*:'    gecos: "Cluster-OS administrator"') part=users ;;
   [uk]*:'    shell: /bin/bash') said="$said shell" part=users ;;
   [uk]*:'    groups: [adm, sudo, systemd-journal]') said="$said groups" part=users ;;
@@ -108,6 +109,11 @@ case /$zone in */..*) exit 0 ;; esac
 while IFS=: read -r known _; do
   [ "$known" != "$user" ] || exit 0
 done </etc/passwd
+# useradd fails if the group that it would create exists, such as operator.
+group=
+while IFS=: read -r known _; do
+  [ "$known" != "$user" ] || group=--gid=$user
+done </etc/group
 
 if [ -n "$zone" ]; then
   echo "$zone" >/etc/timezone
@@ -120,7 +126,7 @@ fi
 # cloud-init's name for the file, so that it finds the rule there.
 (umask 0337 && echo "$user ALL=(ALL) NOPASSWD:ALL" >/etc/sudoers.d/90-cloud-init-users)
 useradd --create-home --shell /bin/bash --comment 'Cluster-OS administrator' \\
-  --groups adm,sudo,systemd-journal "$user"
+  --groups adm,sudo,systemd-journal $group "$user"
 if [ -n "$keys" ]; then
   home=/home/$user
   mkdir -m 0700 "$home/.ssh"

@@ -7,6 +7,7 @@ import { readYaml } from '../../settings/yaml.ts';
 import { OperatorError } from '../errors.ts';
 import { COMMAND, files, places } from '../host.ts';
 import { secretByName, secretIn } from '../secrets.ts';
+import { accountMistakes } from './account-checks.ts';
 import { crossChecks } from './cross-checks.ts';
 import type { DefinedFile, Definition } from './definition.ts';
 import { readEnvironments } from './environments.ts';
@@ -79,7 +80,7 @@ export function checkDefinition(bytes: Uint8Array):
   const checked = checkDocument(document, definitionSchema, {
     versioned: true,
     showFound: true,
-    more: crossChecks,
+    more: (value) => [...crossChecks(value), ...accountMistakes(value)],
     say: (mistake) => (mistake.path[1] === 'network' ? saidOfNetwork(mistake) : mistake),
   });
   if (checked.mistakes !== undefined) return { mistakes: checked.mistakes };

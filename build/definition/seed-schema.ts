@@ -1,25 +1,41 @@
 import { z } from 'zod';
 import { publicKey } from '../../agent/config/users.ts';
+import { HOST_NAME, hostNameMistake, USER_NAME, userMistake } from '../../firstboot/names.ts';
 import { networkSchema } from '../../settings/network-config.ts';
+import { timeZoneMistake } from '../../settings/time-zones.ts';
 
-const hostName = z
-  .string()
-  .regex(
-    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    'expected a host name: lowercase letters, digits and dashes, 63 at most',
-  );
+/** A string of a form, which then has a check of its own. */
+function checked(
+  form: RegExp,
+  expected: string,
+  mistakeOf: (text: string) => string | undefined,
+): z.ZodString {
+  return z
+    .string()
+    .regex(form, expected)
+    .superRefine((text, context) => {
+      const message = form.test(text) ? mistakeOf(text) : undefined;
+      if (message !== undefined) context.addIssue({ code: 'custom', message });
+    });
+}
+
+const hostName = checked(
+  HOST_NAME,
+  'expected a host name: lowercase letters, digits and dashes, 63 at most',
+  hostNameMistake,
+);
+
+/** sshd skips only spaces and tabs before a key. */
+const PASTED_BLANKS = /^[ \t]*[^\S \t]\s*/;
 
 /** `seed` in `cluster.yaml`. */
 export const seedSchema = z.strictObject({
   hostname: hostName.optional().describe("Host name. Default: made from the machine's identity."),
-  user: z
-    .string()
-    .regex(/^[a-z_][a-z0-9_-]{0,30}$/, 'expected a user name: lowercase letters, digits, - and _')
-    .refine((name) => name !== 'root', 'expected a user other than root')
+  user: checked(USER_NAME, 'expected a user name: lowercase letters, digits, - and _', userMistake)
     .default('clusteros')
     .describe('Account for administrators; it may use sudo, and logs in with an SSH key only.'),
   ssh_authorized_keys: z
-    .array(publicKey)
+    .array(publicKey.overwrite((line) => line.replace(PASTED_BLANKS, '')))
     .default([])
     .describe('Lines of authorized_keys: public keys that may log in.'),
   network: z
@@ -30,7 +46,10 @@ export const seedSchema = z.strictObject({
     ),
   timezone: z
     .string()
-    .regex(/^[A-Z][\w+-]*(\/[\w+-]+){0,2}$/, 'expected a time zone such as Europe/Berlin')
+    .superRefine((name, context) => {
+      const message = timeZoneMistake(name);
+      if (message !== undefined) context.addIssue({ code: 'custom', message });
+    })
     .default('UTC')
     .describe('Time zone of the node.'),
   user_data: z
