@@ -1,11 +1,16 @@
 #!/usr/bin/env node
-/** `clusteros-build`: install missing npm packages, then run build/main.ts with the pinned Node. */
+/** `clusteros-build`: install the missing npm packages of a clone, then run build/main.ts with the pinned Node. */
 import * as path from 'node:path';
+import { ROOT } from './installation.mjs';
 import { becomePinnedNode } from './launch.mjs';
-import { ensureNpmPackages, ROOT } from './npm-packages.mjs';
+import { ensureNpmPackages } from './npm-packages.mjs';
 import { runMain } from './setup-error.mjs';
 
 await runMain(async () => {
   await ensureNpmPackages();
-  becomePinnedNode([path.join(ROOT, 'build', 'main.ts'), ...process.argv.slice(2)]);
+  becomePinnedNode([path.join(ROOT, 'build', 'main.ts'), ...process.argv.slice(2)], {
+    // For build/host/command-name.ts.
+    CLUSTEROS_STARTED_AS: process.argv[1] ?? '',
+    CLUSTEROS_STARTED_BY: process.execPath,
+  });
 });

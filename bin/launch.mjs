@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { constants } from 'node:os';
+import { NODE_FLAGS } from './installation.mjs';
 import { pinnedNode } from './npm-packages.mjs';
 import { SetupError } from './setup-error.mjs';
 
@@ -16,7 +17,7 @@ export function becomePinnedNode(args, env = {}) {
   const node = pinnedNode();
   checkStarts(node);
   const environment = /** @type {Record<string, string>} */ ({ ...process.env, ...env });
-  const quiet = ['--disable-warning=ExperimentalWarning', ...args];
+  const quiet = [...NODE_FLAGS, ...args];
   if (typeof process.execve === 'function') {
     process.removeAllListeners('warning');
     process.execve(node, [node, ...quiet], environment);
@@ -40,7 +41,7 @@ function checkStarts(node) {
   const { status, stderr, error } = spawnSync(node, ['--version'], { encoding: 'utf8' });
   if (status === 0) return;
   throw new SetupError(`the pinned Node does not start: ${(stderr || error?.message || '').trim()}`, {
-    fix: 'run npm run setup, or install libatomic1 and libstdc++6',
+    fix: 'run: sudo apt-get install libatomic1 libstdc++6',
   });
 }
 

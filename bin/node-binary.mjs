@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { REINSTALL } from './installation.mjs';
 import { SetupError } from './setup-error.mjs';
 
 const PIECE = 1 << 20;
@@ -39,7 +40,7 @@ export function checkNodeBinaries(modules, release = nodeRelease()) {
     if (found === sha256) continue;
     throw new SetupError(`${file} is not the recorded Node ${release.version}`, {
       evidence: `sha256   ${found}\nrecorded ${sha256} (${source})`,
-      fix: 'remove node_modules and run the command again; if it happens again, do not use this registry and report it',
+      fix: `${REINSTALL}; if it happens again, do not use this registry and report it`,
     });
   }
 }

@@ -6,21 +6,24 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { checkNodeBinaries } from './node-binary.mjs';
+import { checkInstallation, INSTALLED, packageFolder, ROOT } from './installation.mjs';
+import { checkNodeBinaries, nodeRelease } from './node-binary.mjs';
+import { isAlias } from './pins.mjs';
 import { SetupError } from './setup-error.mjs';
 
-export const ROOT = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
+export { ROOT };
+
 const OLDEST_NODE = 20;
 const LOCK_WAIT_MS = 10 * 60_000;
 
 /** The pinned Node that runs the TypeScript. It comes with the npm packages. */
 export function pinnedNode() {
-  return path.join(ROOT, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node');
+  return path.join(packageFolder(`node_modules/node-linux-${process.arch}`), 'bin', 'node');
 }
 
 /**
- * `npm ci`, when the lock file is not the one of the last set-up. Two at once: the second waits.
+ * `npm ci`, when the lock file is not the one of the last set-up. Two at once: the second waits. An installed
+ * package is only checked.
  *
  * @param {string} [folder] of another workspace
  * @returns {Promise<boolean>} whether something was installed
@@ -28,6 +31,11 @@ export function pinnedNode() {
  */
 export async function ensureNpmPackages(folder = ROOT) {
   checkNode(process.versions.node, process.platform, process.arch);
+  if (INSTALLED) {
+    checkInstallation(nodeRelease().version);
+    checkNodeBinaries(path.resolve(pinnedNode(), '../../..'));
+    return false;
+  }
   if (upToDate(folder)) return false;
   const unlock = await takeLock(path.join(ROOT, '.cache', 'setup.lock'));
   try {
@@ -63,7 +71,7 @@ export function checkNode(version, platform, arch) {
 
 /**
  * Whether what is installed (npm's own record of node_modules) is what the lock file asks for. Packages for
- * other processors are optional, and may be absent.
+ * other processors are optional, and may be absent; so may the aliases of pins.mjs.
  *
  * @param {unknown} locked the parsed package-lock.json
  * @param {unknown} installed the parsed node_modules/.package-lock.json
@@ -74,7 +82,7 @@ export function sameTree(locked, installed) {
   const agrees = (/** @type {string} */ name) =>
     wanted[name]?.version === present[name]?.version && wanted[name]?.integrity === present[name]?.integrity;
   const complete = Object.keys(wanted).every(
-    (name) => name === '' || name in present || wanted[name]?.optional,
+    (name) => name === '' || name in present || wanted[name]?.optional || isAlias(name),
   );
   return complete && Object.keys(present).every(agrees);
 }

@@ -1,5 +1,5 @@
 import * as pulumi from '@pulumi/pulumi';
-import { files, thisMachine, tryRun } from '../build/host.ts';
+import { COMMAND, files, thisMachine, tryRun } from '../build/host.ts';
 import { loadInventory } from '../build/rollout/inventory.ts';
 import type { Machine } from '../build/rollout/machine.ts';
 import { hostKeyAlias } from '../build/rollout/ssh-config.ts';
@@ -62,6 +62,6 @@ async function storedKey(name: string, knownHosts: string, file: string): Promis
   const line = stdout.split('\n').find((each) => each !== '' && !each.startsWith('#'));
   if (line !== undefined) return line.split(' ').slice(1, 3).join(' ');
   throw new pulumi.RunError(
-    `${knownHosts} has no host key of ${name}; to store it, run: npx clusteros-build rollout check --inventory ${file}`,
+    `${knownHosts} has no host key of ${name}; to store it, run: ${COMMAND} rollout check --inventory ${file}`,
   );
 }

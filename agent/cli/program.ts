@@ -1,8 +1,9 @@
 import { Command, CommanderError } from 'commander';
 import { AgentError, EXIT_CODES, type ExitName } from '../errors.ts';
-import { VERSION } from '../version.ts';
+import { FULL_VERSION } from '../version.ts';
 import type { CommandRow, Run } from './command-row.ts';
 import { COMMANDS } from './commands.ts';
+import { completionRow } from './completion.ts';
 import type { Context, Options } from './context.ts';
 
 /** The program with all its commands. Parsing a command line runs one. */
@@ -12,10 +13,15 @@ export function makeProgram(context: Context, ended: (as: ExitName) => void): Co
     .exitOverride()
     .configureOutput({ writeOut: (text) => context.print('stdout', text), writeErr: () => {} })
     .helpCommand(false)
-    .version(VERSION, '-V, --version', 'print the version; the command version shows more')
+    .version(FULL_VERSION, '-V, --version', 'print the version; the command version shows more')
     .addHelpText('after', `\n${exitCodeHelp()}`);
-  for (const row of COMMANDS) addCommand(program, row, context, ended);
+  for (const row of [...COMMANDS, completionRow(program)]) addCommand(program, row, context, ended);
   return program;
+}
+
+/** The program for those who only read its commands. */
+export function describeProgram(): Command {
+  return makeProgram({} as Context, () => {});
 }
 
 /** The command line. @returns a function from the arguments to the exit code; it throws what went wrong */

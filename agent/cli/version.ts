@@ -1,5 +1,5 @@
 import { processes } from '../host.ts';
-import { VERSION } from '../version.ts';
+import { BUILD, VERSION } from '../version.ts';
 import { type Context, type Options, printResult } from './context.ts';
 
 export async function version(context: Context, options: Options): Promise<void> {
@@ -7,7 +7,7 @@ export async function version(context: Context, options: Options): Promise<void>
   printResult(
     context,
     options,
-    { version: VERSION, node, arch },
-    (it) => `node-agent ${it.version} (node ${it.node}, ${it.arch})`,
+    { version: VERSION, build: BUILD, node, arch },
+    (it) => `node-agent ${it.version}+${it.build} (node ${it.node}, ${it.arch})`,
   );
 }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
+import { packageFolder, REINSTALL } from '../../bin/installation.mjs';
 import release from '../../bin/node-release.json' with { type: 'json' };
 import manifest from '../../package.json' with { type: 'json' };
 import { digestOf } from '../cache/file-digest.ts';
@@ -145,7 +146,7 @@ async function presentAgent(
 
 /** The locked Node of an architecture, and the identity of its version. */
 async function nodeBinary(arch: AgentArchitecture): Promise<{ file: string; identity: string }> {
-  const folder = path.resolve(import.meta.dirname, '../../node_modules', `node-linux-${arch}`);
+  const folder = packageFolder(`node_modules/node-linux-${arch}`);
   const { version } = JSON.parse(await files.readText(path.join(folder, 'package.json'))) as {
     version: string;
   };
@@ -165,7 +166,7 @@ export async function assertRecorded(file: string, recorded: string): Promise<vo
     exit: 'untrusted',
     message: `${file} is not the recorded Node ${release.version}`,
     evidence: `sha256   ${sha256}\nrecorded ${recorded}`,
-    fix: 'remove node_modules and run: npm run setup',
+    fix: REINSTALL,
   });
 }
 

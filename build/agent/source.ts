@@ -1,8 +1,11 @@
-import * as path from 'node:path';
+import { createHash } from 'node:crypto';
 import { type BuildFailure, build, formatMessagesSync } from 'esbuild';
+import release from '../../bin/node-release.json' with { type: 'json' };
 import { OperatorError } from '../errors.ts';
+import { type LockedTree, withLockedTree } from './locked-tree.ts';
 
-const ROOT = path.resolve(import.meta.dirname, '../..');
+/** Stands for the build id until the text that it is the digest of exists. */
+const BUILD_MARK = '@@build-id@@';
 
 interface Bundle {
   readonly source: Uint8Array;
@@ -15,11 +18,15 @@ interface Bundle {
  *
  * @throws OperatorError `agent.bundle` with the compiler's messages
  */
-export async function bundleSource(version: string): Promise<Bundle> {
+export function bundleSource(version: string): Promise<Bundle> {
+  return withLockedTree((tree) => bundleIn(tree, version));
+}
+
+async function bundleIn(tree: LockedTree, version: string): Promise<Bundle> {
   try {
     const { outputFiles, metafile } = await build({
       entryPoints: ['agent/main.ts'],
-      absWorkingDir: ROOT,
+      ...tree,
       bundle: true,
       write: false,
       metafile: true,
@@ -37,7 +44,7 @@ export async function bundleSource(version: string): Promise<Bundle> {
       // One character beyond Latin-1 would make V8 keep the whole text with two bytes for each.
       charset: 'ascii',
       logLevel: 'silent',
-      define: { CLUSTEROS_VERSION: JSON.stringify(version) },
+      define: { CLUSTEROS_VERSION: JSON.stringify(version), CLUSTEROS_BUILD: JSON.stringify(BUILD_MARK) },
       // Libraries in CommonJS ask for Node's own modules with require(). Undici takes HTTP/2 if it is there, and
       // loading it costs 3 MB.
       banner: {
@@ -50,7 +57,7 @@ export async function bundleSource(version: string): Promise<Bundle> {
     const kept = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs));
     const inputs = kept.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([file]) => file);
     return {
-      source: Buffer.from(withoutEnumeration(output.text), 'latin1'),
+      source: Buffer.from(withBuildId(withoutEnumeration(output.text)), 'latin1'),
       folders: packageFolders(inputs),
     };
   } catch (cause) {
@@ -64,6 +71,12 @@ export async function bundleSource(version: string): Promise<Bundle> {
       cause,
     });
   }
+}
+
+/** The id depends on the bundle and on Node alone: a commit that changes neither gives the same agent. */
+function withBuildId(text: string): string {
+  const digest = createHash('sha256').update(`${release.version}\0${text}`).digest('hex');
+  return text.replaceAll(BUILD_MARK, digest.slice(0, BUILD_MARK.length));
 }
 
 /** The folders of the npm packages that some files belong to, by name. Pure. */

@@ -1,4 +1,5 @@
 import { Command, CommanderError } from 'commander';
+import { buildId } from '../../bin/build-id.mjs';
 import manifest from '../../package.json' with { type: 'json' };
 import {
   describeError,
@@ -24,6 +25,7 @@ import { registerInit } from './init.ts';
 import { listenForStop } from './interrupt.ts';
 import { registerSignKey } from './key.ts';
 import { registerPlan } from './plan.ts';
+import { registerCompletion, registerManual } from './reference.ts';
 import { registerRelease } from './release.ts';
 import { registerRender } from './render.ts';
 import { registerRollout } from './rollout.ts';
@@ -52,6 +54,8 @@ const COMMANDS: readonly Register[] = [
   registerCache,
   registerSchema,
   registerClean,
+  registerCompletion,
+  registerManual,
 ];
 
 /** Where a run's words go. */
@@ -117,7 +121,12 @@ export function makeProgram(
 ): Command {
   const program = new Command('clusteros-build')
     .description('Build and boot one image that turns machines into a cluster')
-    .version(manifest.version, '--version', 'print the version')
+    .option('--version', 'print the version and the build id')
+    // Not .version(): the id takes a read of all sources.
+    .on('option:version', () => {
+      output.stdout(`${manifest.version}+${buildId()}\n`);
+      throw new CommanderError(0, 'commander.version', '');
+    })
     .option(
       '--definition <file>',
       'the definition (default: cluster.yaml in this folder, else the built-in one)',

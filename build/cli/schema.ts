@@ -1,6 +1,8 @@
 import { fileURLToPath } from 'node:url';
+import { INSTALLED } from '../../bin/installation.mjs';
 import { jsonSchemaText } from '../definition/schema.ts';
-import { files } from '../host.ts';
+import { OperatorError } from '../errors.ts';
+import { COMMAND, files } from '../host.ts';
 import type { Register } from './context.ts';
 
 /** The JSON Schema for editors, beside the schema that it is made from. */
@@ -10,9 +12,16 @@ export const registerSchema: Register = (program, context) => {
   program
     .command('schema')
     .description('print the JSON Schema of the definition: every setting, its default and meaning')
-    .option('--write', 'write it to its file in this repository, for editors')
+    .option('--write', 'write it to its file in a clone, for editors')
     .action(async ({ write }: { write?: boolean }) => {
       if (!write) return context.answer(JSON.parse(jsonSchemaText()), jsonSchemaText);
+      if (INSTALLED) {
+        throw new OperatorError({
+          code: 'usage',
+          message: '--write changes the sources of a clone, and this is an installed package',
+          fix: `run: ${COMMAND} schema > cluster.schema.json`,
+        });
+      }
       await files.writeAtomic(SCHEMA_FILE, jsonSchemaText());
       context.answer({ file: SCHEMA_FILE }, () => `wrote ${SCHEMA_FILE}`);
     });

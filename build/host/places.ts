@@ -35,6 +35,13 @@ export async function realPlace(file: string): Promise<string> {
   }
 }
 
+/** A new symbolic link. @throws OperatorError `file.unwritable`, `disk.full` */
+export async function makeLink(to: string, file: string): Promise<void> {
+  await fs.symlink(to, file).catch((cause: unknown) => {
+    throw storageError('file.unwritable', `cannot write ${file}`, cause);
+  });
+}
+
 /** The kind of the file system that holds a path, as /proc/self/mountinfo names it: `ext4`, `fuseblk`, `proc`. */
 export async function fileSystemOf(file: string): Promise<string> {
   return mountedKind(await fs.readFile('/proc/self/mountinfo', 'utf8'), await realPlace(file));

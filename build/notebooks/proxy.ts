@@ -1,10 +1,11 @@
 import * as path from 'node:path';
-import { buildSync } from 'esbuild';
+import { build } from 'esbuild';
+import { packageFolder } from '../../bin/installation.mjs';
 import { licencesIn } from '../agent/components.ts';
+import { type LockedTree, withLockedTree } from '../agent/locked-tree.ts';
 import { packageFolders } from '../agent/source.ts';
 import { files } from '../host.ts';
 
-const ROOT = path.resolve(import.meta.dirname, '../..');
 const PACKAGE = 'node_modules/configurable-http-proxy';
 
 /** A file of the proxy, by its path below the proxy's folder in the image. */
@@ -14,10 +15,14 @@ type ProxyFiles = Readonly<Record<string, string>>;
  * JupyterHub's proxy as one module, with the two kinds of files that it reads beside itself. The node agent runs it: see
  * agent/cli/notebook-proxy.ts.
  */
-export async function proxyFiles(): Promise<ProxyFiles> {
-  const { outputFiles, metafile } = buildSync({
+export function proxyFiles(): Promise<ProxyFiles> {
+  return withLockedTree(proxyFilesIn);
+}
+
+async function proxyFilesIn(tree: LockedTree): Promise<ProxyFiles> {
+  const { outputFiles, metafile } = await build({
     entryPoints: [`${PACKAGE}/bin/configurable-http-proxy`],
-    absWorkingDir: ROOT,
+    ...tree,
     bundle: true,
     write: false,
     metafile: true,
@@ -29,6 +34,8 @@ export async function proxyFiles(): Promise<ProxyFiles> {
     minifyWhitespace: true,
     // Its main program has a name without an extension.
     loader: { '': 'js' },
+    // The package debug takes it if it is there, and only a clone has it.
+    external: ['supports-color'],
     legalComments: 'none',
     logLevel: 'silent',
     outfile: 'proxy.mjs',
@@ -37,8 +44,8 @@ export async function proxyFiles(): Promise<ProxyFiles> {
       js: "import{createRequire as requireFrom}from'node:module';const require=requireFrom(import.meta.url);",
     },
   });
-  const pages = (await files.listFolder(path.join(ROOT, PACKAGE, 'lib/error'))).sort();
-  const read = (name: string) => files.readText(path.join(ROOT, PACKAGE, name));
+  const pages = (await files.listFolder(path.join(packageFolder(PACKAGE), 'lib/error'))).sort();
+  const read = (name: string) => files.readText(path.join(packageFolder(PACKAGE), name));
   return {
     'bin/proxy.mjs': outputFiles[0]?.text ?? '',
     'package.json': await read('package.json'),
@@ -51,7 +58,7 @@ export async function proxyFiles(): Promise<ProxyFiles> {
 
 async function noticesOf(folders: readonly string[]): Promise<string> {
   const texts = folders.map(async (folder) => {
-    const parts = await licencesIn(path.join(ROOT, folder));
+    const parts = await licencesIn(packageFolder(folder));
     return `${folder.replace(/^.*node_modules\//, '')}\n\n${parts.join('\n')}\n`;
   });
   return (await Promise.all(texts)).join('\n');
