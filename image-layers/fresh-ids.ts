@@ -25,7 +25,7 @@ sfdisk --dump "$disk" | sed '/^label-id:/d; s/, uuid=[^,]*//' | sfdisk --quiet "
 place "$work/disk" "$disk" "$end" 33
 place "$work/disk" "$disk" 1 33
 rm "$mark"
-sync "\${mark%/*}"
+sync -f "\${mark%/*}"
 `,
   },
   {

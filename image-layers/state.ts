@@ -125,7 +125,8 @@ mount --all --fstab ${STATE_TABLE}
 # once more.
 [ -e ${NEW_ROOT} ] && [ -e ${IDENTITY} ] || exit 0
 /usr/lib/clusteros/restore-identity
-echo 'clusteros: this root is new, and the machine is known: restarting as the node that it was' >/dev/console
+# The console may be a serial port that this machine lacks.
+echo 'clusteros: this root is new, and the machine is known: restarting as the node that it was' >/dev/console || true
 sync
 systemctl reboot --force --force
 `,
@@ -145,7 +146,7 @@ umask 077
 kept=${IDENTITY}
 tar --create --file "$kept.new" --directory /etc --ignore-failed-read --warning=no-failed-read \\
   machine-id ${[...ACCOUNTS, ...KEPT_FILES].join(' ')}
-sync "$kept.new"
+sync -d "$kept.new"
 mv "$kept.new" "$kept"
 sync -f "$kept"
 rm -f ${NEW_ROOT}
