@@ -12,10 +12,11 @@ const LOOK_MS = 2_000;
 /**
  * Interfaces by which no LAN is reached, by name: tunnels, and the bridges and ends of containers and virtual
  * machines. A name is a convention, but the only mark that holds everywhere: Docker's bridge and a real LAN's
- * look alike otherwise. `br0` and `bond0` stay in: administrators put LANs on them.
+ * look alike otherwise. `br0` and `bond0` stay in: administrators put LANs on them. A bond or VLAN stays in
+ * whatever its name is.
  */
 const NOT_A_LAN =
-  /^(lo|(wg|tun|tap|veth|vnet|virbr|docker|podman|cni|flannel|cilium|cali|lxc|lxdbr|kube-|nerdctl|tailscale|dummy|ifb|sit|ip6tnl|gre).*|br-[0-9a-f]{12})$/;
+  /^(lo|(wg|tun|tap|veth|vnet|virbr|docker|podman|cni|flannel|cilium|cali|lxc|lxdbr|kube-|nerdctl|tailscale|dummy|ifb|ip6tnl).*|(sit|gre|gretap)\d.*|br-[0-9a-f]{12})$/;
 
 /** Writes `links`: the interfaces that lead to a LAN, looked at every two seconds. */
 export function linksController(deps: { readonly interfaces?: () => readonly Interface[] } = {}): Controller {
@@ -45,7 +46,10 @@ export function linksController(deps: { readonly interfaces?: () => readonly Int
  */
 export function lanLinks(interfaces: readonly Interface[], meshInterface: string, shared = ''): Link[] {
   return interfaces
-    .filter(({ name, internal }) => !internal && name !== meshInterface && !NOT_A_LAN.test(name))
+    .filter(
+      ({ name, internal, stacked }) =>
+        !internal && name !== meshInterface && (stacked || !NOT_A_LAN.test(name)),
+    )
     .map(({ name, index, mac, multicast, addresses }) => ({
       name,
       index,

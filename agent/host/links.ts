@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import * as os from 'node:os';
 
 interface InterfaceAddress {
@@ -15,6 +15,8 @@ export interface Interface {
   readonly mac: string;
   readonly internal: boolean;
   readonly multicast: boolean;
+  /** A bond or a VLAN. */
+  readonly stacked?: boolean;
   readonly addresses: readonly InterfaceAddress[];
 }
 
@@ -28,13 +30,15 @@ const IFF_MULTICAST = 0x1000;
  */
 export function interfaces(unused: RegExp): Interface[] {
   const numbers = interfaceNumbers();
-  return Object.entries(os.networkInterfaces())
-    .map(([name, list = []]) => ({
+  const stacked = stackedNames();
+  return [...withoutLabels(os.networkInterfaces())]
+    .map(([name, list]) => ({
       name,
       index: numbers.get(name) ?? 0,
       mac: list[0]?.mac ?? '00:00:00:00:00:00',
       internal: list.every(({ internal }) => internal),
-      multicast: !unused.test(name) && isMulticast(name, list[0]?.mac),
+      multicast: (stacked.has(name) || !unused.test(name)) && isMulticast(name, list[0]?.mac),
+      stacked: stacked.has(name),
       addresses: list.map(({ family, address, cidr }) => ({
         family,
         address,
@@ -42,6 +46,24 @@ export function interfaces(unused: RegExp): Interface[] {
       })),
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** An address with a label, such as eth0:backup, is listed as if that were an interface. Pure. */
+export function withoutLabels<T>(
+  listed: Readonly<Record<string, readonly T[] | undefined>>,
+): Map<string, T[]> {
+  const merged = new Map<string, T[]>();
+  for (const [label, list = []] of Object.entries(listed)) {
+    const [name = label] = label.split(':');
+    merged.set(name, [...(merged.get(name) ?? []), ...list]);
+  }
+  return merged;
+}
+
+/** Each has a file of its name there, once its driver is loaded. */
+function stackedNames(): Set<string> {
+  const folders = ['/proc/net/bonding', '/proc/net/vlan'].filter((folder) => existsSync(folder));
+  return new Set(folders.flatMap((folder) => readdirSync(folder)));
 }
 
 /** From /proc/net, which shows our own network namespace even where /sys is another's. */
