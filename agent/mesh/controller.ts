@@ -1,8 +1,10 @@
+import { meshRange, type OwnRange } from '../../settings/ranges.ts';
 import { nodeName } from '../config/name.ts';
+import type { Settings } from '../config/settings.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import type { Mesh } from '../engine/resources.ts';
 import { AgentError } from '../errors.ts';
-import { clock, network, udpSend } from '../host.ts';
+import { clock, links as gateway, network, udpSend } from '../host.ts';
 import { shortHash } from '../identity/identity.ts';
 import { conditionOf } from '../node/status.ts';
 import { addressKeeper } from './address-keeper.ts';
@@ -21,6 +23,7 @@ import {
 } from './handshakes.ts';
 import { addressInputs, type Node, nodeOf, peerInputs } from './inputs.ts';
 import { namesOf } from './node-names.ts';
+import { rangeOverlap } from './overlaps.ts';
 import { createOwnInterface } from './own-interface.ts';
 import { createPathWatch } from './path-watch.ts';
 import { type PlannedPeer, planPeers, type SeenPeer } from './peers.ts';
@@ -37,8 +40,15 @@ const START_MS = 60_000;
 /** RFC 863: what is sent there has no meaning; it only makes WireGuard shake hands. */
 const DISCARD_PORT = 9;
 
-/** @param wireguard for the interface of the settings */
-export function meshController(state: string, wireguard: (name: string) => Wireguard): Controller {
+/**
+ * @param wireguard for the interface of the settings
+ * @param otherRanges networks that workloads take
+ */
+export function meshController(
+  state: string,
+  wireguard: (name: string) => Wireguard,
+  otherRanges: (settings: Settings) => readonly OwnRange[] = () => [],
+): Controller {
   const keeper = addressKeeper(state);
   const startedMs = clock.monotonicMs();
   let contacts: Contacts = new Map();
@@ -107,12 +117,14 @@ export function meshController(state: string, wireguard: (name: string) => Wireg
       const node = nodeOf(view);
       if (node === undefined) return {};
       const { mesh } = node.settings;
-      const { claim, conditions } = await keeper.update(addressInputs(node, view));
-      if (claim === undefined) return notReady(undefined, [...conditions, rangeFull(mesh.range)]);
+      const { claim, conditions: ofClaim } = await keeper.update(addressInputs(node, view));
+      if (claim === undefined) return notReady(undefined, [...ofClaim, rangeFull(mesh.range)]);
       const { address } = claim;
       const links = view.get('links') ?? [];
       const conflict = rangeConflict(links, mesh.interface, parseRange(mesh.range), mesh.range);
-      if (conflict !== undefined) return notReady(address, [...conditions, conflict]);
+      if (conflict !== undefined) return notReady(address, [...ofClaim, conflict]);
+      const ranges = [meshRange(mesh.range), ...otherRanges(node.settings)];
+      const conditions = [...ofClaim, ...rangeOverlap(links, gateway.routes(), mesh.interface, ranges)];
       if (!node.hasKey) return notReady(address, conditions);
       try {
         const outcome = await pass(node, address, view, signal);

@@ -1,3 +1,4 @@
+import type { OwnRange } from '../../settings/ranges.ts';
 import type { Port } from '../config/ports.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../config/settings.ts';
 import type { Controller } from '../engine/controller.ts';
@@ -41,10 +42,12 @@ interface MeshDeps {
   readonly services?: readonly Service[];
   /** What a node with these settings listens on. */
   readonly portsOf: (settings: Settings) => readonly Port[];
+  /** Networks that workloads take, which no LAN may overlap. */
+  readonly otherRanges?: (settings: Settings) => readonly OwnRange[];
 }
 
 /** The encrypted network of the nodes: interface, names, firewall. */
-export function createMesh({ paths, units, portsOf, services }: MeshDeps): MeshDomain {
+export function createMesh({ paths, units, portsOf, services, otherRanges }: MeshDeps): MeshDomain {
   let current: { name: string; speaker: Wireguard } | undefined;
   const speakerFor = (name: string): Wireguard => {
     if (current?.name !== name) current = { name, speaker: createWireguard(paths.run, name, units) };
@@ -56,7 +59,7 @@ export function createMesh({ paths, units, portsOf, services }: MeshDeps): MeshD
     current?.speaker ?? speakerFor((await made.read()) ?? DEFAULT_SETTINGS.mesh.interface);
   return {
     controllers: [
-      meshController(paths.state, speakerFor),
+      meshController(paths.state, speakerFor, otherRanges),
       namesController(paths.hosts, services),
       knownHostsController(paths),
       firewallController(portsOf),

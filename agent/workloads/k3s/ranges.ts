@@ -1,0 +1,17 @@
+import type { OwnRange } from '../../../settings/ranges.ts';
+import type { Settings } from '../../config/settings.ts';
+import { files } from '../../host.ts';
+import { K3S, RANGES } from './config.ts';
+
+const fix = "use another network or a narrower route, or do without k3s: Kubernetes' ranges are fixed";
+
+export const K3S_RANGES: readonly OwnRange[] = [
+  { range: RANGES.services, name: "the range of Kubernetes' services", fix },
+  { range: RANGES.pods, name: "the range of Kubernetes' pods", fix },
+];
+
+/** None on a node that does not run k3s. */
+export function k3sRanges({ workloads }: Settings): readonly OwnRange[] {
+  const isEnabled = workloads['k3s-server'].enabled || workloads['k3s-agent'].enabled;
+  return isEnabled && files.markOf(K3S) !== undefined ? K3S_RANGES : [];
+}
