@@ -2,125 +2,147 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkDefinition } from '../build/definition/load.ts';
 import { describe, dotted } from './mistakes.ts';
-import { networkMistakes } from './network-config.ts';
+import { networkMistakes, networkSchema } from './network-config.ts';
 
-const said = (network: unknown) => networkMistakes(network).map((it) => describe('', dotted(it.path), it));
-const one = (it: unknown, name = 'ens3') => said({ version: 2, ethernets: { [name]: it } }).join('\n');
+const said = (network: unknown) =>
+  networkMistakes(network)
+    .map((it) => describe('', dotted(it.path), it))
+    .join('\n');
+const one = (it: unknown, name = 'ens3') => said({ version: 2, ethernets: { [name]: it } });
 
-test('settings that cloud-init applies on every base are accepted', () => {
-  const ethernets = {
-    ens3: {
-      addresses: ['192.168.1.5/24', 'fd00::5/64'],
-      gateway4: '192.168.1.1',
-      routes: [
-        { to: '10.0.0.0/8', via: '192.168.1.2', metric: 5 },
-        { to: '::/0', via: 'fe80::1' },
-      ],
-      nameservers: { addresses: ['192.168.1.1'], search: ['lab.example'] },
-      mtu: 9000,
+/** The network of a definition, whose first line is line 4; or its mistakes. */
+function defined(network: string, top = 'name: lab'): unknown {
+  const checked = checkDefinition(
+    Buffer.from(`${top}\nseed:\n  network:\n${network.replace(/^/gm, '    ')}\n`),
+  );
+  if (!('mistakes' in checked)) return checked.settings.seed.network;
+  return checked.mistakes.map((it) => describe(String(it.place.line), '', it)).join('\n');
+}
+
+const RACK = `renderer: NetworkManager
+ethernets:
+  eno1: {dhcp4: no, mtu: "9000"}
+  eno2: {}
+bonds:
+  bond0:
+    interfaces: [eno1, eno2]
+    parameters: {mode: 802.3ad, mii-monitor-interval: 100}
+vlans:
+  vlan7: {id: 7, link: bond0}
+bridges:
+  br0:
+    interfaces: [vlan7]
+    addresses: [192.168.7.2/24]
+    routes: [{to: default, via: 192.168.8.1, on-link: Yes}]`;
+
+test('bonds, VLANs and bridges are taken with or without network:, and with yes and no', () => {
+  const expected = {
+    version: 2,
+    renderer: 'networkd',
+    ethernets: { eno1: { dhcp4: false, mtu: 9000 }, eno2: {} },
+    bonds: {
+      bond0: { interfaces: ['eno1', 'eno2'], parameters: { mode: '802.3ad', 'mii-monitor-interval': 100 } },
     },
-    lan: { match: { macaddress: '52:54:00:12:34:56' }, 'set-name': 'lan0', dhcp4: true, dhcp6: false },
-    ens4: {
-      dhcp4: true,
-      'dhcp4-overrides': { 'use-dns': false, 'use-domains': 'route', 'route-metric': 10 },
+    vlans: { vlan7: { id: 7, link: 'bond0' } },
+    bridges: {
+      br0: {
+        interfaces: ['vlan7'],
+        addresses: ['192.168.7.2/24'],
+        routes: [{ to: 'default', via: '192.168.8.1', 'on-link': true }],
+      },
     },
-    ens5: { dhcp4: false },
   };
-  assert.deepEqual(said({ version: 2, renderer: 'networkd', ethernets }), []);
+  assert.deepEqual(defined(RACK), expected);
+  assert.deepEqual(defined(`network:\n${RACK.replace(/^/gm, '  ')}`), expected);
+  assert.deepEqual(networkSchema.parse(expected), expected);
 });
 
-test('a quoted version gives a specific error', () => {
-  assert.match(said({ version: '2', ethernets: {} }).join(), /^version: expected 2 without quotes$/);
-});
-
-test('netplan settings that cloud-init ignores are refused with that reason', () => {
-  const ethernets = { eno1: { dhcp4: true } };
-  for (const kind of ['vlans', 'bonds', 'bridges', 'wifis', 'tunnels', 'vrfs'])
-    assert.match(
-      said({ version: 2, ethernets, [kind]: {} }).join(),
-      new RegExp(`^${kind}: cloud-init silently ignores it`),
-    );
-  for (const [key, value] of [
-    ['routing-policy', []],
-    ['wakeonlan', true],
-    ['macaddress', '52:54:00:12:34:56'],
-    ['link-local', ['ipv6']],
-    ['dhcp-identifier', 'mac'],
-  ] as const)
-    assert.match(
-      one({ dhcp4: true, [key]: value }),
-      new RegExp(`^ethernets.ens3.${key}: cloud-init silently ignores it`),
-    );
-  for (const [key, value] of [
-    ['on-link', true],
-    ['table', 7],
-    ['mtu', 1400],
-    ['type', 'blackhole'],
-  ] as const)
-    assert.match(
-      one({ dhcp4: true, routes: [{ to: '10.0.0.0/8', via: '10.1.1.1', [key]: value }] }),
-      new RegExp(`routes\\[0\\].${key}: cloud-init silently ignores it`),
-    );
-  for (const match of [{ driver: 'virtio_net' }, { name: 'e*' }])
-    assert.match(
-      one({ match, 'set-name': 'lan0', dhcp4: true }, 'lan'),
-      /match\.(driver|name): cloud-init silently ignores it/,
-    );
-});
-
-test('misspelt keys and ambiguous values are refused', () => {
-  assert.match(
-    one({ adresses: ['192.168.1.10/24'] }),
-    /ens3.adresses: unknown key; .*did you mean addresses\?/,
-  );
-  assert.match(one({ dhcp4: 'no' }), /ens3.dhcp4: expected true or false/);
-  assert.match(one({ addresses: ['192.168.1.10'] }), /addresses\[0\]: expected an address with its prefix/);
-  assert.match(
-    one({ addresses: [{ '10.0.0.1/24': { lifetime: 0 } }] }),
-    /addresses\[0\]: expected an address/,
-  );
-  assert.match(one({ dhcp4: true, routes: [{ to: 'default', via: '10.0.0.1' }] }), /0\.0\.0\.0\/0 or ::\/0/);
-  assert.match(one({}), /expected dhcp4, dhcp6 or addresses/);
-  assert.match(one({ match: { macaddress: '52:54:00:00:00:01' }, dhcp4: true }), /expected set-name/);
-  assert.match(one({ 'set-name': 'lan0', dhcp4: true }), /expected match/);
-  assert.match(one({ addresses: ['10.0.0.2/24'], gateway6: 'fd00::1' }), /expected an IPv6 address/);
-  assert.match(
-    one({ mtu: 9000, dhcp4: false, routes: [{ to: '0.0.0.0/0', via: '10.0.0.1' }] }),
-    /addresses or DHCP/,
-  );
-  assert.match(
-    one({ addresses: ['203.0.113.7/32'], routes: [{ to: '0.0.0.0/0', via: '172.31.1.1' }] }),
-    /routes\[0\]\.via: expected an address in a network of this interface; cloud-init does not support on-link/,
-  );
-  assert.match(said({ version: 2 }).join(), /ethernets: expected a map/);
-  assert.match(said({ network: { version: 2 } }).join(), /network: move its contents to the top level/);
-  assert.match(one({ dhcp4: true }, 'a name'), /expected the name of an interface/);
-});
-
-test('network mistakes in a definition have their line, also those only for Debian 12', () => {
-  const text = (base: string, more: string) =>
-    Buffer.from(
-      `base: ${base}\nseed:\n  network:\n    version: 2\n    ethernets:\n      eno1:\n        ${more}\n`,
-    );
-  const mistakes = (content: Buffer) => {
-    const checked = checkDefinition(content);
-    return 'mistakes' in checked
-      ? checked.mistakes.map(({ place, text: words }) => `${place.line}: ${words}`)
-      : [];
+test('a network of plain interfaces keeps its bytes, from which the instance id of a seed follows', () => {
+  const lan = {
+    ...{ match: { macaddress: '52:54:00:12:34:56' }, 'set-name': 'lan0', dhcp4: true, dhcp6: false },
+    'dhcp4-overrides': { 'use-dns': false, 'use-domains': 'route', hostname: 'a', 'route-metric': 10 },
+    ...{ 'accept-ra': false, addresses: ['192.168.1.5/24', 'fd00::5/64'], gateway4: '192.168.1.1' },
+    nameservers: { addresses: ['192.168.1.1'], search: ['lab.example'] },
+    ...{ routes: [{ to: '::/0', via: 'fe80::1', metric: 5 }], mtu: 9000, optional: true },
   };
-  assert.match(mistakes(text('debian-13', 'adresses: [10.0.0.2/24]')).join('\n'), /^7: unknown key/m);
+  const network = { version: 2, renderer: 'networkd', ethernets: { lan } };
+  assert.equal(JSON.stringify(networkSchema.parse(network)), JSON.stringify(network));
+});
+
+test('overrides for DHCPv4 also count for DHCPv6, as netplan demands', () => {
+  const overrides = { 'use-dns': false };
+  const e = { dhcp4: true, dhcp6: true, 'dhcp4-overrides': overrides };
+  assert.deepEqual(networkSchema.parse({ ethernets: { e } }).ethernets, {
+    e: { ...e, 'dhcp6-overrides': overrides },
+  });
+});
+
+test("a tunnel named wg0 leaves that name to the mesh, and the mesh's other name is refused", () => {
+  const tunnel = (name: string) =>
+    `tunnels: {${name}: {mode: wireguard, key: /etc/key}}\nvrfs: {red: {table: 5, interfaces: [${name}]}}`;
+  assert.deepEqual(defined(tunnel('wg0')), {
+    version: 2,
+    tunnels: { 'wg0-seed': { mode: 'wireguard', key: '/etc/key' } },
+    vrfs: { red: { table: 5, interfaces: ['wg0-seed'] } },
+  });
+  assert.match(String(defined(tunnel('wg7'), 'node: {mesh: {interface: wg7}}')), /^4: .*node.mesh.interface/);
+});
+
+test('what needs a program that the image lacks is refused by name', () => {
+  assert.match(said({ openvswitch: {} }), /^openvswitch: not supported: it needs Open vSwitch/);
+  assert.match(said({ bridges: { br0: { openvswitch: {} } } }), /^bridges.br0.openvswitch: .*Open vSwitch/);
+  assert.match(said({ network: { modems: { m: {} } } }), /^network.modems: .*ModemManager/);
+  assert.match(said({ 'nm-devices': {} }), /NetworkManager/);
+  assert.match(one({ networkmanager: { passthrough: { a: 'b' } } }), /passthrough: .*NetworkManager/);
   assert.match(
-    mistakes(text('debian-13', 'dhcp4: true\n    vlans: {}')).join('\n'),
-    /^8: cloud-init silently ignores it/,
+    said({ wifis: { wl0: { 'access-points': { a: { mode: 'ap' } } } } }),
+    /ap needs NetworkManager/,
   );
-  const two =
-    'addresses: [10.0.0.2/24, "fd00::2/64"]\n        gateway4: 10.0.0.1\n        gateway6: "fd00::1"';
-  const late = `${two}\n        optional: true\n        routes:\n          - {to: "::/0", via: "fd00::9", metric: 5}`;
-  for (const base of ['debian-12', 'debian-13']) assert.deepEqual(mistakes(text(base, two)), [], base);
-  assert.deepEqual(mistakes(text('debian-13', late)), []);
-  assert.deepEqual(mistakes(text('debian-12', late)), [
-    '10: cloud-init on Debian 12 silently ignores it',
-    '12: cloud-init on Debian 12 turns it into ::/64: use gateway6',
-    '12: cloud-init on Debian 12 silently ignores it',
-  ]);
+});
+
+test('misspelt keys and wrong values are refused with their line', () => {
+  const changed = (from: string, to: string) => String(defined(RACK.replace(from, to)));
+  assert.equal(changed('addresses', 'adresses'), '17: unknown key; did you mean addresses?');
+  assert.match(changed('mii-monitor', 'mi-monitor'), /^11: unknown key; did you mean mii-monitor-interval/);
+  assert.match(changed('dhcp4: no', 'dhcp4: never'), /^6: expected true or false/);
+  assert.match(changed('id: 7', 'id: 4095'), /^13: expected a whole number from 0 to 4094/);
+  assert.match(changed('.2/24', '.2'), /^17: expected an address with its prefix/);
+  assert.match(changed('link: bond0', 'link: bond1'), /^13: expected an interface of this file.*bond0\?$/);
+  assert.match(changed('  eno2: {}\n', ''), /^9: .*add eno2: \{\} to ethernets/);
+  assert.match(changed('[vlan7]', '[eno1]'), /^16: expected another interface: it belongs to bond0/);
+  assert.match(changed(', on-link: Yes', ''), /^18: .*or a route with on-link: true$/);
+  assert.match(changed('id: 7, ', ''), /^13: expected the key id$/);
+  assert.match(one({ 'set-name': 'lan0' }), /expected match/);
+  assert.match(one({}, 'a name'), /expected the name of an interface/);
+  assert.match(said({ version: 2, network: {} }), /^version: expected it below network:/);
+});
+
+test('a password is taken as it is written, and no mistake repeats one', () => {
+  const wifi = (point: string) => defined(`wifis: {wl0: {dhcp4: yes, access-points: {lab: ${point}}}}`);
+  assert.match(JSON.stringify(wifi('{password: 00123456}')), /"password":"00123456"/);
+  assert.equal(wifi('{password: short}'), '4: expected 8 to 63 characters, or 64 hexadecimal digits');
+  assert.equal(wifi('swordfish'), '4: expected a map');
+});
+
+test("what Debian 12's netplan lacks is refused for that base only", () => {
+  const network =
+    'dummy-devices: {dm0: {}}\nethernets: {e: {routes: [{to: 10.1.0.0/16, advertised-mss: 1400}]}}';
+  assert.match(String(defined(network, 'base: debian-12')), /^4: .*0\.106.*\n5: .*0\.106/);
+  assert.equal(typeof defined(network, 'base: debian-13'), 'object');
+  assert.equal(typeof defined(RACK, 'base: debian-12'), 'object');
+});
+
+test('a network or route that overlaps the mesh, or the ranges of k3s with that layer, is refused', () => {
+  const lan = (address: string) => `ethernets: {e: {addresses: [${address}]}}`;
+  assert.match(
+    String(defined(lan('10.40.0.9/13'))),
+    /^4: 10.40.0.9\/13 overlaps the mesh's range 10.42.0.0\/16; set/,
+  );
+  assert.match(
+    String(defined('ethernets: {e: {routes: [{to: 10.42.7.0/24}]}}')),
+    /^4: 10.42.7.0\/24 overlaps/,
+  );
+  assert.equal(typeof defined(lan('10.40.0.9/13'), 'node: {mesh: {range: 172.20.0.0/16}}'), 'object');
+  assert.equal(typeof defined(lan('10.43.0.9/24')), 'object');
+  assert.match(String(defined(lan('10.43.0.9/24'), 'layers: {k3s: true}')), /Kubernetes' services/);
 });

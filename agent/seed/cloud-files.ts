@@ -4,17 +4,12 @@
  * its keys, since user-data may hold secrets. Pure; repeats nothing of a file but its keys, since user-data may hold
  * secrets.
  */
-import { checkDocument } from '../../settings/check.ts';
 import { describeMistake, type Mistake, nearestWord, valueAt } from '../../settings/mistakes.ts';
-import {
-  networkSchema,
-  olderNetworkMistakes,
-  saidOfNetwork,
-  unknownKeys,
-} from '../../settings/network-config.ts';
 import { readText } from '../../settings/text.ts';
+import { unknownKeys } from '../../settings/unknown-keys.ts';
 import { readYaml, type YamlDocument } from '../../settings/yaml.ts';
 import type { CLOUD_FILES } from './names.ts';
+import { readNetworkConfig } from './network-config.ts';
 
 type CloudFile = (typeof CLOUD_FILES)[number];
 
@@ -52,6 +47,7 @@ const BEGINNINGS =
 
 /** Each with the file's name, line and column. */
 export function cloudMistakes(name: CloudFile, bytes: Uint8Array): string[] {
+  if (name === 'network-config') return [...readNetworkConfig(bytes).mistakes];
   const gzip = bytes[0] === 0x1f && bytes[1] === 0x8b;
   if (gzip) return [];
   const reading = readText(bytes);
@@ -69,24 +65,7 @@ export function cloudMistakes(name: CloudFile, bytes: Uint8Array): string[] {
   const document = readYaml(bytes, { version: '1.1' });
   if (document.value === undefined || document.mistakes.length > 0)
     return document.mistakes.map((mistake) => describeMistake(name, mistake));
-  if (name === 'network-config') return networkMistakes(document);
   return name === 'meta-data' ? [] : notDone(name, document);
-}
-
-function networkMistakes(document: YamlDocument): string[] {
-  if (document.empty) return [];
-  if (valueAt(document.value, ['version']) === 1)
-    return placed('network-config', document, olderNetworkMistakes(document.value));
-  const { mistakes = [] } = checkDocument(document, networkSchema, {
-    showFound: false,
-    asWritten: false,
-    // 52:54:00:12:34:56 is a number in YAML 1.1, and the search domain no is false.
-    say: (mistake) =>
-      mistake.text === 'expected a string' && valueAt(document.value, mistake.path) !== undefined
-        ? { ...mistake, text: 'expected a string: put it in quotes' }
-        : saidOfNetwork(mistake),
-  });
-  return mistakes.map((mistake) => describeMistake('network-config', mistake));
 }
 
 function placed(name: CloudFile, { placeOf }: YamlDocument, mistakes: readonly Mistake[]): string[] {

@@ -20,6 +20,9 @@ export const NODE_FILES = ['cluster.key', 'cluster.token', 'node.yaml'] as const
 /** What cloud-init reads, beside the folder. */
 export const CLOUD_FILES = ['meta-data', 'user-data', 'network-config', 'vendor-data'] as const;
 
+/** The machine's copy of the seed's network-config, in a folder that outlives the image. */
+export const KEPT_NETWORK_CONFIG = '/var/lib/cloud/clusteros-network-config';
+
 const OURS: readonly string[] = [...NODE_FILES, INSTALL_SETTINGS, ...CLOUD_FILES];
 
 /** The entry with this name, exactly or in another case. */

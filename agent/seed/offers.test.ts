@@ -66,13 +66,13 @@ test('lines that cloud-init would silently ignore are reported with their positi
   assert.deepEqual(await told(), [['user-data', 'meta-data must be there too']]);
   put('meta-data', 'instance-id: 1\n');
   assert.deepEqual(await told(), []);
-  put('network-config', 'version: 2\nethernets:\n  eno1: {dhcp4: yes}\nvlans: {}\n');
+  put('network-config', 'version: 2\nethernets:\n  eno1: {dhcp4: yes}\nvlan: {}\n');
   put('user-data', Buffer.from('\ufeff#cloud-config\nssh_authorized_keys: []\nssh_pwauth: no\n', 'utf16le'));
   assert.deepEqual(await told(), [
     ['user-data', 'user-data:2:1: ssh_authorized_keys: ignored here: expected below a user in users:'],
     [
       'network-config',
-      'network-config:4:1: vlans: cloud-init silently ignores it; use a unit of systemd-networkd instead (files: in cluster.yaml)',
+      'network-config:4:1: vlan: unknown key; expected one of version, renderer, ethernets, bonds, vlans, bridges, wifis, tunnels, vrfs, dummy-devices, virtual-ethernets, modems, nm-devices, openvswitch, network; did you mean vlans?',
     ],
   ]);
   put(
@@ -81,7 +81,7 @@ test('lines that cloud-init would silently ignore are reported with their positi
   );
   put(
     'network-config',
-    'version: 1\nconfig:\n- {type: physical, name: e0, subnets: [{type: dhcp}]}\n- {type: bond}\n',
+    'version: 1\nconfig:\n- {type: physical, name: e0, subnets: [{type: dhcp}]}\n- {type: bnod}\n',
   );
   mkdirSync(path.join(paths.seed, 'seed/clusteros'), { recursive: true });
   assert.deepEqual(await told(), [
@@ -92,7 +92,7 @@ test('lines that cloud-init would silently ignore are reported with their positi
     ],
     [
       'network-config',
-      'network-config:4:4: config[1].type: cloud-init silently ignores it; use a unit of systemd-networkd instead (files: in cluster.yaml)',
+      'network-config:4:4: config[1].type: expected one of physical, bond, bridge, vlan, loopback, nameserver, route; did you mean bond?',
     ],
   ]);
   put(
@@ -107,7 +107,6 @@ test('lines that cloud-init would silently ignore are reported with their positi
     (await told()).map(([, reason]) => reason?.replace(/; use runcmd|, such as.*/, '')).slice(1),
     [
       'user-data:2:19: users[0].ssh_import_id: ignored: write the keys below a user in users:; user-data:3:26: write_files[0].defer: ignored: this image does not run write_files_deferred',
-      'network-config:2:25: ethernets.e.match.macaddress: expected a string: put it in quotes',
     ],
   );
   put('user-data', 'users: [{name: anna, passwd: secret}]\n');

@@ -3,6 +3,7 @@ import { PORTS, RANGES } from '../../agent/workloads/k3s/config.ts';
 import { overlap, parseNetwork } from '../../settings/ipv4.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
 import { k3sMistakes } from './k3s.ts';
+import { seedNetworkMistakes } from './network-checks.ts';
 
 /**
  * Mistakes that involve two values. These checks look at the document as written, and pass over whatever
@@ -12,7 +13,7 @@ export function crossChecks(document: unknown): Mistake[] {
   return [
     ...nodeMistakes(document),
     ...rangeMistakes(document),
-    ...oldNetworkMistakes(document),
+    ...seedNetworkMistakes(document),
     ...layerMistakes(document),
     ...homeMistakes(document),
     ...notebookMistakes(document),
@@ -91,34 +92,6 @@ function notebookMistakes(document: unknown): Mistake[] {
       ({ path, layer }) => isSet(valueAt(document, path)) && valueAt(document, ['layers', layer]) !== true,
     )
     .map(({ path, layer }) => ({ path, text: `expected layers: {${layer}: true} too` }));
-}
-
-/** What the cloud-init of Debian 12 (22.4.2-1+deb12u4, run) drops or changes, though later ones do not. */
-function oldNetworkMistakes(document: unknown): Mistake[] {
-  const base = valueAt(document, ['base', 'name']) ?? valueAt(document, ['base']);
-  const path = ['seed', 'network', 'ethernets'];
-  const interfaces = valueAt(document, path);
-  if (base !== 'debian-12' || typeof interfaces !== 'object' || interfaces === null) return [];
-  const dropped = 'cloud-init on Debian 12 silently ignores it';
-  return Object.entries(interfaces).flatMap(([name, it]): Mistake[] => {
-    const mistakes: Mistake[] = itemsAt(it, ['routes']).flatMap((route, index): Mistake[] => [
-      ...(valueAt(route, ['metric']) === undefined
-        ? []
-        : [{ path: ['routes', index, 'metric'], text: dropped }]),
-      ...(valueAt(route, ['to']) === '::/0'
-        ? [
-            {
-              path: ['routes', index, 'to'],
-              text: 'cloud-init on Debian 12 turns it into ::/64: use gateway6',
-            },
-          ]
-        : []),
-    ]);
-    if (valueAt(it, ['optional']) !== undefined) mistakes.push({ path: ['optional'], text: dropped });
-    if (valueAt(it, ['accept-ra']) !== undefined && valueAt(it, ['dhcp6']) !== true)
-      mistakes.push({ path: ['accept-ra'], text: `${dropped}, except with dhcp6: true` });
-    return mistakes.map((mistake) => ({ ...mistake, path: [...path, name, ...mistake.path] }));
-  });
 }
 
 function archiveMistakes(document: unknown): Mistake[] {

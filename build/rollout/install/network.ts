@@ -1,5 +1,7 @@
 /** The addresses of a machine, for the installer and the node that take the place of its system. Pure. */
 import { z } from 'zod';
+import { addressesOf, devicesOf } from '../../../settings/netplan-devices.ts';
+import { holds } from '../../../settings/netplan-rules.ts';
 
 /** For a script with `fact`. With systemd-resolved, /etc/resolv.conf names only the machine itself. */
 export const NETWORK_FACTS = `
@@ -116,6 +118,11 @@ export function installerNetworks({ cards }: Network): string[] {
   );
 }
 
+/** Whether a seed's network gives an interface an address of its own. Those of name servers do not count. */
+export function hasFixedAddress(network: unknown): boolean {
+  return devicesOf(network).some((device) => addressesOf(device).length > 0);
+}
+
 /** The network-config of a seed that keeps fixed addresses. */
 export function nodeNetwork({ cards, resolvers }: Network): 'dhcp' | Record<string, unknown> {
   if (cards.every(({ addresses }) => addresses.every(({ leased }) => leased))) return 'dhcp';
@@ -128,7 +135,13 @@ export function nodeNetwork({ cards, resolvers }: Network): 'dhcp' | Record<stri
       mtu,
       dhcp4: addresses.some(({ cidr, leased }) => leased && cidr.includes('.')),
       addresses: addresses.filter(({ leased }) => !leased).map(({ cidr }) => cidr),
-      routes: routes.filter(({ leased }) => !leased).map(({ to, via, metric }) => ({ to, via, metric })),
+      routes: routes
+        .filter(({ leased }) => !leased)
+        .map(({ to, via, metric }) => {
+          // Hosting companies give a /32, with a gateway outside of it.
+          const isNear = via.startsWith('fe80:') || addresses.some(({ cidr }) => holds(cidr, via));
+          return { to, via, metric, ...(isNear ? {} : { 'on-link': true }) };
+        }),
       ...(resolvers.length === 0 ? {} : { nameservers: { addresses: [...resolvers] } }),
     },
   ]);
