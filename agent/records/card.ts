@@ -48,6 +48,8 @@ export const cardSchema = z.object({
   versions: z.object({ agent: version, image: version, serf: version, etcd: version }),
   /** The cluster that the node has joined or founded; absent before. */
   genesis: genesisSchema.optional(),
+  /** Seconds since 1970 at which the machine started, by its clock of now: it changes when that clock is set. */
+  bootedAt: z.int().optional().catch(undefined),
   /** Absent without an sshd. */
   hostKey: hostKey.optional().catch(undefined),
 });
