@@ -68,7 +68,7 @@ async function imageOf(t: TestContext, plan: Plan) {
 }
 
 const MIRROR = 'http://archive.example/debian';
-const NOTHING = { target: 'docker', files: [], links: [], units: [], removes: [] } as const;
+const NOTHING = { target: 'docker', layers: [], files: [], links: [], units: [], removes: [] } as const;
 
 test(
   'an image has the licences, and its bill of materials lists the content of the agent',
@@ -107,7 +107,8 @@ test('an image has the k3s and the images that the definition names', needs('tar
     },
     images: [app.file],
   };
-  const plan = planOf(MIRROR, { target: 'docker', units: [], removes: [] }, input);
+  // Without layers: this tree has none of the programs that they run.
+  const plan = planOf(MIRROR, { target: 'docker', layers: [], units: [], removes: [] }, input);
   const made = await imageOf(t, plan);
   for (const line of [
     /^-rwxr-xr-x \S+ +9 .* usr\/lib\/clusteros\/k3s\/k3s$/m,
@@ -123,4 +124,11 @@ test('an image has the k3s and the images that the definition names', needs('tar
   assert.ok(first);
   const other = { ...made.parts, largeFiles: [{ ...first, sha256: app.sha256 }, ...others] };
   assert.notEqual(await artifactKey(plan, other), await artifactKey(plan, made.parts));
+});
+
+test('a tree that lacks the programs of its layers becomes no image', needs('tar'), async (t) => {
+  await assert.rejects(imageOf(t, planOf(MIRROR, { target: 'docker' })), {
+    code: 'image.broken',
+    evidence: /runs \/bin\/sh, which is not in the image\n[\s\S]*\nand \d+ more$/,
+  });
 });

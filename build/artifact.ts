@@ -3,6 +3,7 @@ import * as path from 'node:path';
 import type { LayerFile } from '../image-layers/layer.ts';
 import type { BuiltAgent } from './agent/bundle.ts';
 import { licenceTexts, NOTICES } from './agent/components.ts';
+import { checkTree } from './assemble/check/check-tree.ts';
 import { diskIdentifiers } from './assemble/disk/identifiers.ts';
 import { manifestText, readManifest } from './assemble/manifest.ts';
 import { makeRootTree } from './assemble/root-tree.ts';
@@ -89,7 +90,7 @@ export interface Artifact {
   readonly packageCount: number;
 }
 
-/** @returns the artifact in `work` */
+/** @returns the artifact in `work` @throws OperatorError `image.broken` */
 export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Artifact> {
   const { packages, agent, largeFiles, notebooks, key, work, signal } = input;
   const folder = path.join(work, artifactName(plan));
@@ -123,6 +124,7 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
       epoch,
       imageId,
     });
+    await checkTree(plan, root);
     const assembly = recipe.assemble(file, {
       plan,
       root,

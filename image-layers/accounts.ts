@@ -6,6 +6,8 @@ export const accounts: Layer = {
   summary: 'names, SSH keys and rights of the accounts of the cluster',
   // It depends on libnss-systemd, but not in Debian 12.
   packages: { all: ['systemd-userdbd'], 'debian-12': ['libnss-systemd'] },
+  // The shell of accounts, and what hashes their passwords.
+  programs: ['/bin/bash', '/usr/bin/perl'],
   files: [
     {
       path: '/etc/ssh/sshd_config.d/20-clusteros-accounts.conf',

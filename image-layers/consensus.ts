@@ -6,6 +6,7 @@ export const consensus: Layer = {
   name: 'consensus',
   summary: 'etcd',
   packages: { all: ['etcd-client', 'etcd-server'] },
+  programs: ['/usr/bin/etcdctl'],
   files: [
     {
       path: '/etc/systemd/system/clusteros-etcd.service',

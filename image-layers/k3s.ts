@@ -28,6 +28,8 @@ export const k3s: Layer = {
   summary: 'Kubernetes (k3s) and the container images of its system',
   // k3s brings its own containerd, iptables, ipset, conntrack, ethtool and socat, and loads the kernel's modules itself.
   packages: {},
+  // The network of pods, the rules of kube-proxy, and the file systems of containers.
+  modules: ['bridge', 'br_netfilter', 'nf_conntrack', 'nf_nat', 'nft_compat', 'overlay', 'veth', 'vxlan'],
   files: [
     ...K3S_FILES,
     // Pods have a weight that grows with the processors, up to this one. All else goes first: the cluster's own services and

@@ -7,6 +7,8 @@ export const mesh: Layer = {
   name: 'mesh',
   summary: 'Serf and WireGuard, with their units',
   packages: { all: ['serf', 'wireguard-go', 'wireguard-tools'] },
+  modules: ['nf_tables', 'nft_ct', 'nft_limit', 'nft_reject_inet'],
+  programs: ['/bin/bash', 'cat', 'ip', 'nft', 'sh', 'wg'],
   files: [
     {
       path: '/etc/systemd/system/clusteros-serf.service',
