@@ -26,10 +26,10 @@ if [ -s $before ] && ssh-keygen -y -f $before >"$work/key.pub"; then
 else
   ssh-keygen -q -t ed25519 -N '' -C '' -f "$work/key"
 fi
-sync "$work/key" "$work/key.pub"
+sync -d "$work/key" "$work/key.pub"
 mv "$work/key.pub" "$key.pub"
 mv "$work/key" "$key"
-sync /etc/ssh
+sync -f /etc/ssh
 rm -f $before
 `,
   },
@@ -65,7 +65,7 @@ WantedBy=multi-user.target
 set -eu
 name=node-$(sha256sum /etc/machine-id | cut -c1-6)
 echo "$name" >/etc/.hostname.new
-sync /etc/.hostname.new
+sync -d /etc/.hostname.new
 mv /etc/.hostname.new /etc/hostname
 hostname "$name"
 `,
@@ -144,9 +144,9 @@ esac
 [ "$before" = "$digest" ] || {
   mkdir -p -m 0755 "\${taken%/*}"
   echo "$digest" >"$taken.new"
-  sync "$taken.new"
+  sync -d "$taken.new"
   mv "$taken.new" "$taken"
-  sync "\${taken%/*}"
+  sync -f "\${taken%/*}"
 }
 rm -f $ignored
 mv "$own.new" "$own"

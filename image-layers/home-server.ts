@@ -123,7 +123,7 @@ if [ -e ${HOME_RUN}/frozen ]; then
 fi
 # From now on these files may be newer than every other copy.
 : >${SERVED}
-sync ${DISK}
+sync -f ${DISK}
 # It tells a copy of these home directories from other files.
 [ -s .id ] || cat /proc/sys/kernel/random/uuid >.id
 [ -e ${BACKUP_MARK} ] || : >${BACKUP_MARK}

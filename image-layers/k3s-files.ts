@@ -100,9 +100,9 @@ mark=$data/clusteros-membership
 belongs_to() {
   mkdir -p "$data/agent/images"
   echo "$1" >"$mark.new"
-  sync "$mark.new"
+  sync -d "$mark.new"
   mv "$mark.new" "$mark"
-  sync "$data" "\${data%/*}"
+  sync -f "$data" "\${data%/*}"
 }
 begin_alone() {
   # Without data it does not read token-file (k3s 1.34), which is beside the configuration.

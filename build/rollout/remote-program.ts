@@ -107,11 +107,11 @@ export function receivingShell(sha256: string): string {
       `if [ -e ${sha256} ]; then rm $part; exit 0; fi`,
     ],
     ...[
-      'cat >$part && sync $part || { rm -f $part; exit 1; }',
+      'cat >$part && sync -d $part || { rm -f $part; exit 1; }',
       `echo "${sha256}  $part" | sha256sum --check --status || { rm -f $part; exit 74; }`,
     ],
     `mv $part ${sha256}`,
-    'sync .',
+    'sync -f .',
   ].join('; ');
   return `exec /bin/sh -c 'if [ "$(id -u)" = 0 ]; then exec /bin/sh -c "$0"; fi; exec sudo -n /bin/sh -c "$0"' '${script}'`;
 }

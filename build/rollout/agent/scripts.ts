@@ -49,10 +49,10 @@ done >$agent.new
 echo "$wanted  $agent.new" | sha256sum --check --quiet
 chmod 755 $agent.new
 $agent.new version >/dev/null
-sync $agent.new
+sync -d $agent.new
 ln -f $agent $agent.old
 mv $agent.new $agent
-sync "\${agent%/*}"
+sync -f "\${agent%/*}"
 # The unit has started when the agent says so. What the old one wrote must not be taken for the state of the new one.
 restart() {
   systemctl restart node-agent.service 9>&- && rm -f /run/clusteros/status.json
@@ -60,7 +60,7 @@ restart() {
 restart 2>/dev/null || {
   journalctl --unit node-agent.service --lines 6 --output cat >&2 || :
   mv $agent.old $agent
-  sync "\${agent%/*}"
+  sync -f "\${agent%/*}"
   restart
   exit 1
 }
