@@ -12,6 +12,7 @@ const LIVE_RUN = '/run/clusteros/live';
 /** What must not run from a live medium: a node, its first start, and ways in. */
 const MASKED = [
   'node-agent.service',
+  'clusteros-network.service',
   'cloud-init-main.service',
   'cloud-init-local.service',
   'cloud-init.service',

@@ -274,6 +274,14 @@ export const COMMANDS: readonly CommandRow[] = [
     load: async () => (await import('./install.ts')).installSystem,
   },
   {
+    name: 'netplan',
+    summary: 'print a network-config as a file for netplan; started by systemd',
+    hidden: true,
+    args: '<file>',
+    examples: ['sudo node-agent netplan /var/lib/cloud/clusteros-network-config'],
+    load: async () => (await import('./netplan.ts')).netplan,
+  },
+  {
     name: 'chunks',
     summary: 'list the chunks of a file, so that an update sends only the others',
     hidden: true,

@@ -46,6 +46,7 @@ import { createTimers } from '../timers/controller.ts';
 import { installed } from '../workloads/installed.ts';
 import { followImages } from '../workloads/k3s/images/follow.ts';
 import { createK3sOrders } from '../workloads/k3s/orders.ts';
+import { k3sRanges } from '../workloads/k3s/ranges.ts';
 import { createKubeSnapshots } from '../workloads/k3s/snapshots/keeper.ts';
 import { createKeyNews } from '../workloads/key-change.ts';
 import { portTable } from '../workloads/ports.ts';
@@ -118,6 +119,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     units,
     services: installed(ROLES),
     portsOf: (settings) => portTable(settings, installed(WORKLOADS)),
+    otherRanges: k3sRanges,
   });
   const consensus = createConsensus({
     paths,

@@ -2,6 +2,7 @@ import { configError } from '../config/problems.ts';
 import { AgentError } from '../errors.ts';
 import type { Address } from '../host/network.ts';
 import type { RefusedKey } from '../identity/refused-key.ts';
+import { KEPT_NETWORK_CONFIG } from '../seed/names.ts';
 import type { SeedItem } from '../seed/report.ts';
 import type { Facts } from './node-facts.ts';
 
@@ -131,8 +132,17 @@ function fromSettings(facts: Facts): FoundCondition[] {
       state: 'misconfigured',
       summary: 'cloud-init did not carry out all of the seed',
       evidence: cloud.reason,
-      endedBy:
-        'correct user-data or network-config on the CIDATA volume, change instance-id in meta-data, and restart',
+      endedBy: 'correct user-data on the CIDATA volume, change instance-id in meta-data, and restart',
+    });
+  }
+  const network = facts.seed.find(({ item, source }) => item === 'netplan' && source === 'seed');
+  if (network?.outcome === 'refused') {
+    found.push({
+      code: 'seed.network',
+      state: 'misconfigured',
+      summary: 'the network configuration was refused; wired interfaces without one use DHCP',
+      evidence: network.reason,
+      endedBy: `correct the file that it names, and restart; network-config is: sudoedit ${KEPT_NETWORK_CONFIG}`,
     });
   }
   return found;

@@ -8,6 +8,7 @@ import { findImage, OWN_TAG } from '../docker/image.ts';
 import { assertRunsPods } from '../docker/pods.ts';
 import { addressOf, DEFAULT_SUBNET, MOST_NODES, type QuickCluster } from '../docker/spec.ts';
 import { prepareSeed, seedFolderOf, stateFolderOf } from '../docker/state.ts';
+import { assertSubnetApart } from '../docker/subnet.ts';
 import { COMMAND, clock, files, pasteable, thisMachine } from '../host.ts';
 import { assertMayWrite, isMarked, marked, outputFile, writeOutput } from '../may-write.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
@@ -142,6 +143,11 @@ async function prepared(
   begun: boolean,
 ): Promise<QuickCluster> {
   const definition = await loadDefinition(context.globals().definition);
+  assertSubnetApart(
+    flags.subnet,
+    flags.env?.CLUSTEROS_MESH_RANGE || definition.node.mesh.range,
+    flags.k3s === true,
+  );
   const folder = stateFolderOf(flags.name);
   const { fresh } = await prepareSeed(folder, {
     clusterName: definition.name,

@@ -81,6 +81,25 @@ test('the seed has the name, keys and fixed address of the machine, and its disk
   assert.deepEqual(seed['clusteros/install.yaml'], { unattended: true, disk: { serial: 'S1' }, wipe: 'all' });
 });
 
+test('a gateway outside of the network of the machine is kept, as on-link', () => {
+  const { seed } = plan({ routes4: route('eno1', '172.16.0.1') }).handover;
+  const { lan0 } = parse(seed.find(({ path }) => path === 'network-config')?.text ?? '').ethernets;
+  assert.deepEqual(lan0.routes, [{ to: '0.0.0.0/0', via: '172.16.0.1', metric: 0, 'on-link': true }]);
+});
+
+test('seed.network may name a bond and name servers, but no address for all machines', () => {
+  const withBond = (keys: object) => {
+    const network = {
+      version: 2,
+      ethernets: { eno1: {} },
+      bonds: { bond0: { interfaces: ['eno1'], ...keys } },
+    };
+    return plan({}, {}, { seed: { ...WISH.seed, network } });
+  };
+  assert.ok(withBond({ dhcp4: true, nameservers: { addresses: ['192.168.1.2'] } }).leased);
+  assert.throws(() => withBond({ addresses: ['192.168.1.9/24'] }), /the same addresses/);
+});
+
 test('a leased address is fixed for the installer only', () => {
   const { leased, handover } = plan({ links: links(true) });
   assert.ok(leased);
@@ -106,7 +125,6 @@ test('a machine that would not come back, or would lose data without leave, is r
     [{ hostkey: '' }, /host key/],
     [{ port: '' }, /port 22/],
     [{ routes4: route('bond0') }, /bond0/],
-    [{ routes4: route('eno1', '172.16.0.1') }, /cannot keep its addresses/],
     [{ links: 'Option "-json" is unknown' }, /too old/],
     [{ devices: disks({}, { name: 'sr0', type: 'rom', label: 'cidata' }) }, /CIDATA/],
     [{ devices: disks({}, { name: 'sdb' }) }, /no serial of its own/],

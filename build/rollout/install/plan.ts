@@ -15,7 +15,7 @@ import type { Machine } from '../machine.ts';
 import { whyNoKexec } from '../readiness.ts';
 import type { Disc } from './disc.ts';
 import type { Handover } from './initramfs.ts';
-import { installerNetworks, networkIn, nodeNetwork } from './network.ts';
+import { hasFixedAddress, installerNetworks, networkIn, nodeNetwork } from './network.ts';
 import { MARK } from './scripts.ts';
 
 export interface Wish {
@@ -102,7 +102,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     );
   const network = networkIn(said);
   if (network.obstacle !== undefined) throw no('network', network.obstacle, USE_A_MEDIUM);
-  if (JSON.stringify(wish.seed.network).includes('"addresses"'))
+  if (hasFixedAddress(wish.seed.network))
     throw no(
       'network',
       'seed.network would give the same addresses to every machine',
@@ -136,7 +136,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     { path: `${SEED_FOLDER}/${INSTALL_SETTINGS}`, text: settingsOf({ disk: rule, wipe }) },
   ];
   const handover = { seed, user, authorizedKeys, networks: installerNetworks(network) };
-  return { disk, handover, mark, leased: input.network === 'dhcp' };
+  return { disk, handover, mark, leased: !hasFixedAddress(input.network) };
 }
 
 /** By the installer's own rules. It judges again, and then also reads the disks themselves. */
