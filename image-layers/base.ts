@@ -154,6 +154,8 @@ PermitRootLogin no
   // left folders of its sandbox's user.
   removes: [
     '/etc/hostname',
+    // Beside it, agetty before util-linux 2.41 ignores /run/issue.d, where the node shows its status.
+    '/etc/issue',
     '/etc/motd',
     '/etc/update-motd.d',
     '/vmlinuz.old',
