@@ -27,6 +27,7 @@ export const base: Layer = {
       'grub-common',
       'grub-efi-amd64-signed',
       'grub-pc-bin',
+      // Also on Ubuntu 26.04, whose own images have dracut: live media and kexec are started by its scripts.
       'initramfs-tools',
       'iproute2',
       'iputils-ping',
@@ -57,7 +58,8 @@ export const base: Layer = {
     'ubuntu-26.04': ['linux-image-virtual', 'systemd-repart', 'tzdata-legacy'],
   },
   files: [
-    { path: '/etc/cloud/cloud.cfg.d/90-clusteros.cfg', mode: 0o644, text: CLOUD_CONFIG },
+    // The last file has the last word, and Ubuntu's package writes a list of data sources into 90_dpkg.cfg.
+    { path: '/etc/cloud/cloud.cfg.d/91-clusteros.cfg', mode: 0o644, text: CLOUD_CONFIG },
     {
       path: '/etc/hosts',
       mode: 0o644,
@@ -153,6 +155,8 @@ PermitRootLogin no
   // The .old links of a first kernel lead to the same kernel; where apt has run in the system itself (Packer), it has
   // left folders of its sandbox's user.
   removes: [
+    '/boot/initrd.img.old',
+    '/boot/vmlinuz.old',
     '/etc/hostname',
     // Beside it, agetty before util-linux 2.41 ignores /run/issue.d, where the node shows its status.
     '/etc/issue',

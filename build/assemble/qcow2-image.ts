@@ -32,7 +32,11 @@ export async function assembleQcow2(file: string, options: AssembleOptions): Pro
 
 /** Files of a system on a disk. The kernel decides what `/` is mounted from, so there is no id here either. */
 export function diskFiles(plan: Plan): LayerFile[] {
-  const title = `Cluster-OS (${plan.base.name})`;
+  const menu = grubMenu({
+    title: `Cluster-OS (${plan.base.name})`,
+    kernelLinks: plan.base.kernelLinks,
+    console: plan.initramfs === 'metal' ? 'screen' : 'serial',
+  });
   return [
     {
       path: '/etc/fstab',
@@ -41,7 +45,7 @@ export function diskFiles(plan: Plan): LayerFile[] {
     },
     ...repartFiles(plan.rootBytes),
     { path: IMAGE_IDS_MARK, mode: 0o644, text: 'The ids of this disk are those of its image.\n' },
-    { path: '/boot/grub/clusteros.cfg', mode: 0o644, text: grubMenu({ title }) },
+    { path: '/boot/grub/clusteros.cfg', mode: 0o644, text: menu },
   ];
 }
 

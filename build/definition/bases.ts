@@ -16,6 +16,8 @@ export interface BaseProfile {
   /** Keyring that apt trusts for this base, and the package of the host that ships it. */
   readonly keyring: string;
   readonly keyringPackage: string;
+  /** The folder in which the kernel's packages keep the links `vmlinuz` and `initrd.img`, also through upgrades. */
+  readonly kernelLinks: '/' | '/boot/';
   /** The signed chain of UEFI Secure Boot, as paths in the root file system. */
   readonly secureBoot: {
     readonly shim: string;
@@ -24,6 +26,17 @@ export interface BaseProfile {
     /** Folder on the EFI system partition in which the signed GRUB looks for grub.cfg. */
     readonly grubFolder: string;
   };
+  readonly testProfile?: TestProfile;
+}
+
+/** Makes one base behave like another: see test-profiles.ts. */
+export interface TestProfile {
+  readonly name: string;
+  readonly packages: readonly string[];
+  /** In place of these in the image that Packer starts from, which stands in for a cloud image. */
+  readonly cloudPackages: readonly string[];
+  /** For `sh -e`, in the tree, when its packages are installed and before its initramfs is made. */
+  readonly script: string;
 }
 
 const debian = {
@@ -35,6 +48,7 @@ const debian = {
   snapshotSecurityMirror: 'http://snapshot.debian.org/archive/debian-security/{timestamp}',
   keyring: '/usr/share/keyrings/debian-archive-keyring.gpg',
   keyringPackage: 'debian-archive-keyring',
+  kernelLinks: '/',
   secureBoot: {
     shim: '/usr/lib/shim/shimx64.efi.signed',
     mokManager: '/usr/lib/shim/mmx64.efi.signed',
@@ -52,6 +66,7 @@ const ubuntu = {
   snapshotSecurityMirror: 'https://snapshot.ubuntu.com/ubuntu/{timestamp}',
   keyring: '/usr/share/keyrings/ubuntu-archive-keyring.gpg',
   keyringPackage: 'ubuntu-keyring',
+  kernelLinks: '/boot/',
   secureBoot: {
     shim: '/usr/lib/shim/shimx64.efi.signed.latest',
     mokManager: '/usr/lib/shim/mmx64.efi',

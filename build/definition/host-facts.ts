@@ -1,6 +1,7 @@
 import { familyOf } from '../../bin/host-programs.mjs';
 import { files, thisMachine } from '../host.ts';
 import { type AptSource, parseAptSources } from './apt-sources.ts';
+import { TEST_PROFILE_VARIABLE } from './test-profiles.ts';
 
 /** What a plan takes from the machine that builds. */
 export interface HostFacts {
@@ -8,6 +9,8 @@ export interface HostFacts {
   readonly aptSources: readonly AptSource[];
   /** SOURCE_DATE_EPOCH as the environment gives it. */
   readonly sourceDateEpoch: string | undefined;
+  /** The name of a test profile, as the environment gives it. */
+  readonly testProfile?: string | undefined;
 }
 
 /** Look at this machine: os-release(5), apt's sources, the environment. Whatever is unreadable is left out. */
@@ -16,6 +19,7 @@ export async function readHostFacts(): Promise<HostFacts> {
     family: familyOf((await textOf('/etc/os-release')) || (await textOf('/usr/lib/os-release'))) ?? 'debian',
     aptSources: await readAptSources('/etc/apt'),
     sourceDateEpoch: thisMachine.environment().SOURCE_DATE_EPOCH,
+    testProfile: thisMachine.environment()[TEST_PROFILE_VARIABLE] || undefined,
   };
 }
 

@@ -21,6 +21,7 @@ import type { HostFacts } from './host-facts.ts';
 import { k3sFiles, k3sVersionFile } from './k3s.ts';
 import { type AptSources, type Plan, TARGETS, type Target } from './plan.ts';
 import { sizeInBytes } from './size.ts';
+import { withTestProfile } from './test-profiles.ts';
 
 /** What the command line says over the definition. */
 export interface PlanFlags {
@@ -49,7 +50,7 @@ export function makePlan(definition: Definition, host: HostFacts, flags: PlanFla
 }
 
 function planFor(target: Target, definition: Definition, host: HostFacts, flags: PlanFlags): Plan {
-  const base = BASES[baseNameOf(definition, host, flags.base)];
+  const base = withTestProfile(BASES[baseNameOf(definition, host, flags.base)], host.testProfile);
   const layers = layersFor(target, definition.layers, base.name);
   const apt = aptSourcesOf(definition, base, host, flags.mirror, layers);
   return deepFreeze({
@@ -211,9 +212,10 @@ function packagesOf(
     ...(layer.packages.all ?? []),
     ...(layer.packages[base.name] ?? []),
   ]);
+  const own = [...definition.packages, ...(base.testProfile?.packages ?? [])];
   return {
-    packages: [...new Set([...ofLayers, ...definition.packages])].sort(),
-    ownPackages: definition.packages.filter((name) => !ofLayers.includes(name)).sort(),
+    packages: [...new Set([...ofLayers, ...own])].sort(),
+    ownPackages: own.filter((name) => !ofLayers.includes(name)).sort(),
   };
 }
 

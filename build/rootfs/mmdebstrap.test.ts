@@ -5,10 +5,11 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import { matchesGolden } from '../../qemu/golden.ts';
 import { ownerLives } from '../cache/owner.ts';
+import { OperatorError } from '../errors.ts';
 import { parseDpkgStatus } from './dpkg-status.ts';
 import { hookEnvironment, mmdebstrapArgv, type Places } from './mmdebstrap.ts';
 import { planOf } from './testing/archive.ts';
-import { memoryAvailable, withWorkFolder } from './work-folder.ts';
+import { inMemoryOrOnDisk, memoryAvailable, tmpfsBytesFor, withWorkFolder } from './work-folder.ts';
 
 const PLAN = planOf('http://mirror.example/debian');
 const PLACES: Places = {
@@ -84,6 +85,32 @@ test('free memory comes from the kernel, or counts as none if unknown', () => {
   assert.equal(memoryAvailable('MemTotal:  99 kB\nMemAvailable:   24576 kB\nBuffers: 1 kB\n'), 24_576 * 1024);
   assert.equal(memoryAvailable('MemTotal:  99 kB\n'), 0);
   assert.equal(memoryAvailable(''), 0);
+});
+
+test('a tree is made in at most half of the free memory, and on the disk if that is little', () => {
+  const GIB = 2 ** 30;
+  assert.deepEqual(
+    [5, 6, 9, 64].map((free) => tmpfsBytesFor(free * GIB)),
+    [undefined, 3 * GIB, 4.5 * GIB, 6 * GIB],
+  );
+});
+
+test('a tree that outgrows the memory is made again on the disk; other failures are final', async () => {
+  const tries = async (code: string, evidence: string) => {
+    const sizes: (number | undefined)[] = [];
+    const making = inMemoryOrOnDisk({ work: '/w', tmpfsBytes: 7, recipe: '/r' }, async ({ tmpfsBytes }) => {
+      sizes.push(tmpfsBytes);
+      throw new OperatorError({ code, message: 'failed', evidence, fix: 'retry' });
+    });
+    await assert.rejects(making, { code });
+    return sizes;
+  };
+  assert.deepEqual(await tries('disk.full', ''), [7, undefined]);
+  assert.deepEqual(await tries('command.failed', "E: You don't have enough free space in /w"), [
+    7,
+    undefined,
+  ]);
+  assert.deepEqual(await tries('command.failed', 'E: Broken packages'), [7]);
 });
 
 test('a work folder is named after its owner and removed afterwards', async (t) => {

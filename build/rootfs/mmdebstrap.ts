@@ -63,7 +63,10 @@ interface HookInput extends Pick<Places, 'work' | 'recipe'> {
 /** The environment of mmdebstrap and its hooks. */
 export function hookEnvironment({ plan, epoch, packages, below }: Making, given: HookInput) {
   return {
-    ...(below === undefined ? {} : { CLUSTEROS_BELOW: below, CLUSTEROS_MORE: packages.join(' ') }),
+    ...(below === undefined
+      ? {}
+      : { CLUSTEROS_BELOW: below, CLUSTEROS_SCRIPT: plan.base.testProfile?.script ?? '' }),
+    CLUSTEROS_PACKAGES: packages.join(' '),
     SOURCE_DATE_EPOCH: String(epoch),
     PERL5LIB: path.join(given.recipe, 'hooks'),
     PERL5OPT: '-MLargeCopies',

@@ -140,7 +140,7 @@ test('a stop ends mmdebstrap, is reported as a stop, and leaves nothing', async 
 
 test('packages that only the definition names come on top of a tree that others share', async (t) => {
   const script =
-    'case "$*" in *--variant=custom*) cat "$CLUSTEROS_BELOW"; echo "$CLUSTEROS_MORE";; *) echo base;; esac >"$tar"';
+    'case "$*" in *--variant=custom*) cat "$CLUSTEROS_BELOW"; echo "$CLUSTEROS_PACKAGES";; *) echo base;; esac >"$tar"';
   const { plan, make, runs } = await bench(t, script);
   const withOwn = (...own: string[]) => ({
     ...plan,
@@ -181,6 +181,9 @@ test('the cache key depends on all inputs of the tree and nothing else', async (
     key({ initramfs: 'metal' }),
     key({ apt: { ...plan.apt, components: ['main', 'contrib'] } }),
     key({ base: { ...plan.base, name: 'debian-12' } }),
+    key({
+      base: { ...plan.base, testProfile: { name: 'like', packages: [], cloudPackages: [], script: 'true' } },
+    }),
     key({}, { ...archive, date: 101 }),
     key({}, { ...archive, releases: [{ suite: 'trixie', sha256: 'bb' }] }),
   ];

@@ -87,8 +87,9 @@ async function stageOf(plan: Plan, archive: ArchiveState): Promise<Stage> {
     recipe: await sourceDigest(import.meta.dirname),
   });
   const own = plan.packages.filter(isOwn);
-  if (own.length === 0) return { key, packages };
-  return { key: keyOf({ below: key, packages: own }), packages: own, below: { key, packages } };
+  const script = plan.base.testProfile?.script;
+  if (own.length === 0 && script === undefined) return { key, packages };
+  return { key: keyOf({ below: key, packages: own, script }), packages: own, below: { key, packages } };
 }
 
 async function make(making: Making, folder: string, options: PackagesOptions): Promise<void> {

@@ -1,9 +1,12 @@
 import * as path from 'node:path';
 import { isLeftover, ownOwner } from '../cache/owner.ts';
+import { OperatorError } from '../errors.ts';
 import { files, run, tryRun } from '../host.ts';
 
-/** What a root file system takes while it is made, with room to spare. */
-const TREE_BYTES = 3 * 2 ** 30;
+/** What a root file system takes while it is made: the usual one, and one with all of Ubuntu's firmware. */
+const TREE_BYTES = { usual: 3 * 2 ** 30, large: 6 * 2 ** 30 } as const;
+/** apt looks before it fetches. */
+const NO_ROOM = /don't have enough free space/;
 /** What hooks/ needs beside itself. */
 const RECIPE = ['hooks', 'initramfs', 'grub'] as const;
 
@@ -17,7 +20,8 @@ interface WorkPlace {
 
 /**
  * Give `use` a folder for the half-made root, and remove it afterwards. For root: memory when there is plenty,
- * else the disk (dpkg syncs what it writes; on a tmpfs that costs nothing). For an ordinary user: a place that
+ * else the disk (dpkg syncs what it writes; on a tmpfs that costs nothing). When the tree outgrows the memory,
+ * `use` is called once more, with the disk. For an ordinary user: a place that
  * the subordinate user ids of subuid(5) can reach, which a home folder often is not, with the recipe copied there.
  *
  * @param beside a folder on the disk; root's work folder lies next to it
@@ -29,17 +33,34 @@ export async function withWorkFolder<T>(beside: string, use: (place: WorkPlace) 
   if (uid !== 0) await removeOrphans(parent);
   const work = await files.makeWorkFolder(parent, `${await ownOwner()}.root`);
   try {
-    return await use(uid === 0 ? await placeOfRoot(work) : await placeOfUser(work));
+    if (uid !== 0) return await use(await placeOfUser(work));
+    const tmpfsBytes = tmpfsBytesFor(memoryAvailable(await files.readText('/proc/meminfo')));
+    return await inMemoryOrOnDisk({ work, tmpfsBytes, recipe: import.meta.dirname }, use);
   } finally {
     await removeTree(work, uid);
     if (uid !== 0) await files.removeIfEmpty(parent);
   }
 }
 
-async function placeOfRoot(work: string): Promise<WorkPlace> {
-  const available = memoryAvailable(await files.readText('/proc/meminfo'));
-  const tmpfsBytes = available >= 2 * TREE_BYTES ? TREE_BYTES : undefined;
-  return { work, tmpfsBytes, recipe: import.meta.dirname };
+/** At most half of the available memory, in whole MiB; undefined when that is too little. */
+export function tmpfsBytesFor(available: number): number | undefined {
+  const half = Math.floor(available / 2 ** 21) * 2 ** 20;
+  return half < TREE_BYTES.usual ? undefined : Math.min(half, TREE_BYTES.large);
+}
+
+/** How large a tree gets is known only when it is made: a definition may name any package. */
+export async function inMemoryOrOnDisk<T>(
+  place: WorkPlace,
+  use: (place: WorkPlace) => Promise<T>,
+): Promise<T> {
+  try {
+    return await use(place);
+  } catch (error) {
+    const isFull =
+      error instanceof OperatorError && (error.code === 'disk.full' || NO_ROOM.test(error.evidence ?? ''));
+    if (!isFull || place.tmpfsBytes === undefined) throw error;
+    return await use({ ...place, tmpfsBytes: undefined });
+  }
 }
 
 async function placeOfUser(work: string): Promise<WorkPlace> {

@@ -107,7 +107,7 @@ test('an oversized core image and invalid code are refused', () => {
   assert.throws(() => biosBoot(Buffer.alloc(100), Buffer.alloc(512), LAYOUT, []), /boot.img is not GRUB's/);
 });
 
-const MENU = grubMenu({ title: 'Cluster-OS (debian-13)' });
+const MENU = grubMenu({ title: 'Cluster-OS (debian-13)', kernelLinks: '/', console: 'serial' });
 const STUB = GRUB_STUB;
 
 test("GRUB's menu and the stub that leads to it are as reviewed", async () => {

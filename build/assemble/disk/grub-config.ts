@@ -1,25 +1,35 @@
 /**
- * GRUB's configuration. The kernel's links in the root folder are kept by Debian's linux-base, also by upgrades.
+ * GRUB's configuration. The kernel's links are kept by the package linux-base, also by upgrades.
  *
  * It contains no id: GRUB continues with the disk that it was loaded from, and passes the kernel the UUID that it
  * reads there. So ids may change at any moment, and two disks with the same image each start their own system.
  */
+import type { BaseProfile } from '../../definition/bases.ts';
 
 interface GrubOptions {
   readonly title: string;
+  readonly kernelLinks: BaseProfile['kernelLinks'];
+  readonly console: keyof typeof KERNEL_COMMAND_LINES;
 }
 
-/** On the serial line last: what systemd says about a failed unit goes there. */
-export const KERNEL_COMMAND_LINE = 'console=tty0 console=ttyS0,115200 quiet systemd.show_status=auto';
+/**
+ * The kernel, the login and the installer use both consoles. The last one is /dev/console: the initramfs and systemd
+ * report failures only there. A real machine may have no serial port, and a virtual one no screen.
+ */
+export const KERNEL_COMMAND_LINES = {
+  serial: 'console=tty0 console=ttyS0,115200 quiet systemd.show_status=auto',
+  screen: 'console=ttyS0,115200 console=tty0 quiet systemd.show_status=auto',
+} as const;
 
 /** The menu, on the root file system; update-grub does not touch it, for it writes grub.cfg only. */
-export function grubMenu({ title }: GrubOptions): string {
-  const entry = (name: string, kernel: string, initrd: string) => `menuentry "${name}" {
+export function grubMenu({ title, kernelLinks, console }: GrubOptions): string {
+  const entry = (name: string, suffix: string, on = console) => `menuentry "${name}" {
   probe --set=uuid --fs-uuid $root
-  linux ${kernel} root=UUID=$uuid ro ${KERNEL_COMMAND_LINE}
-  initrd ${initrd}
+  linux ${kernelLinks}vmlinuz${suffix} root=UUID=$uuid ro ${KERNEL_COMMAND_LINES[on]}
+  initrd ${kernelLinks}initrd.img${suffix}
 }
 `;
+  const serial = console === 'serial' ? '' : entry(`${title} (serial console)`, '', 'serial');
   return `# Cluster-OS. Change it freely: nothing writes it again.
 set timeout=1
 set default=0
@@ -29,9 +39,9 @@ if [ "$grub_platform" = "pc" ]; then
   terminal_output console serial
 fi
 
-${entry(title, '/vmlinuz', '/initrd.img')}
-if [ -e /vmlinuz.old ]; then
-${entry(`${title} (previous kernel)`, '/vmlinuz.old', '/initrd.img.old')}fi
+${entry(title, '')}${serial}
+if [ -e ${kernelLinks}vmlinuz.old ]; then
+${entry(`${title} (previous kernel)`, '.old')}fi
 `;
 }
 

@@ -22,7 +22,7 @@ mountroot() {
   while ! live_medium; do
     # Optical drives and sticks take their time.
     if [ "$waited" -ge 90 ]; then
-      panic "The Cluster-OS medium ($name) was not found. Use another port, or write the stick again."
+      live_panic "The Cluster-OS medium ($name) was not found. Use another port, or write the stick again."
       waited=0
     fi
     sleep 1
@@ -32,13 +32,12 @@ mountroot() {
   case $label in
   ?*)
     live_step mount -t iso9660 -o ro,nodev,nosuid "$device" $live/iso
-    live_step losetup /dev/loop0 $live/iso/live/system.squashfs
+    live_step live-losetup --read-only /dev/loop0 $live/iso/live/system.squashfs
     live_step mount -t squashfs -o ro,nodev,nosuid /dev/loop0 $medium
     ;;
   *) live_step mount -t squashfs -o ro,nodev,nosuid "$device" $medium ;;
   esac
-  # klibc's losetup opens read-only what cannot be written to.
-  live_step losetup /dev/loop1 $medium/install/root.ext4
+  live_step live-losetup --read-only /dev/loop1 $medium/install/root.ext4
   live_step mount -t ext4 -o ro,noload /dev/loop1 $live/root
   live_step mount -t tmpfs -o mode=0755,size=50% live $live/changes
   mkdir -p $live/changes/upper $live/changes/work
@@ -61,7 +60,13 @@ live_medium() {
 }
 
 live_step() {
-  "$@" || panic "The Cluster-OS medium is damaged: $* failed. Write it again, and let it be verified."
+  "$@" || live_panic "The Cluster-OS medium is damaged: $* failed. Write it again, and let it be verified."
+}
+
+# panic writes only to /dev/console; the kernel shows what is critical on every console.
+live_panic() {
+  echo "<2>$1" >/dev/kmsg
+  panic "$1"
 }
 
 # What /scripts/local would do for a root on a disk.

@@ -1,7 +1,7 @@
 /** What starts the live system: the files that GRUB reads, the same on a stick and on a disc. */
 import * as path from 'node:path';
 import { files } from '../../host.ts';
-import { KERNEL_COMMAND_LINE } from '../disk/grub-config.ts';
+import { KERNEL_COMMAND_LINES } from '../disk/grub-config.ts';
 import type { FatFile } from '../fat/build.ts';
 import type { AssembleOptions } from '../options.ts';
 import { imageOf } from '../segments.ts';
@@ -21,8 +21,8 @@ export async function mediumFiles(
   const archive = initrdArchive([{ path: 'scripts/clusteros-live', mode: 0o644, text: script }], epoch);
   return [
     { path: GRUB_MENU, content: imageOf(Buffer.from(liveMenu(name, `Cluster-OS (${plan.base.name})`))) },
-    { path: 'live/vmlinuz', content: root.file('/vmlinuz') },
-    { path: 'live/initrd.img', content: root.file('/initrd.img') },
+    { path: 'live/vmlinuz', content: root.file(`${plan.base.kernelLinks}vmlinuz`) },
+    { path: 'live/initrd.img', content: root.file(`${plan.base.kernelLinks}initrd.img`) },
     { path: 'live/live.img', content: imageOf(archive) },
   ];
 }
@@ -34,7 +34,8 @@ export function liveMenu(name: MediumName, title: string): string {
   initrd /live/live.img /live/initrd.img
 }
 `;
-  const verbose = KERNEL_COMMAND_LINE.replace('quiet ', '').replace('show_status=auto', 'show_status=1');
+  const { screen, serial } = KERNEL_COMMAND_LINES;
+  const verbose = (line: string) => line.replace('quiet ', '').replace('show_status=auto', 'show_status=1');
   return `set timeout=3
 set default=0
 if [ "$grub_platform" = "pc" ]; then
@@ -43,6 +44,7 @@ if [ "$grub_platform" = "pc" ]; then
   terminal_output console serial
 fi
 
-${entry(`Install ${title}`, KERNEL_COMMAND_LINE)}
-${entry(`Install ${title}, and show how it starts`, verbose)}`;
+${entry(`Install ${title}`, screen)}
+${entry(`Install ${title}, and show how it starts`, verbose(screen))}
+${entry(`Install ${title}, and show how it starts on the serial console`, verbose(serial))}`;
 }

@@ -4,11 +4,11 @@
  */
 import type { SeedFile } from '../../../firstboot/seed.ts';
 import { AGENT_PATH } from '../../../image-layers/agent.ts';
-import { KERNEL_COMMAND_LINE } from '../../assemble/disk/grub-config.ts';
+import { KERNEL_COMMAND_LINES } from '../../assemble/disk/grub-config.ts';
 import { initrdArchive } from '../../assemble/live/initrd.ts';
 
 /** The initramfs is a ramfs: a tmpfs may take only half of the memory. */
-export const COMMAND_LINE = `boot=clusteros-kexec rootfstype=ramfs systemd.gpt_auto=0 ${KERNEL_COMMAND_LINE}`;
+export const COMMAND_LINE = `boot=clusteros-kexec rootfstype=ramfs systemd.gpt_auto=0 ${KERNEL_COMMAND_LINES.screen}`;
 /** In the initramfs: what the machine adds itself. */
 export const ADDED = { system: 'kexec/system.squashfs', hostKey: 'kexec/host-key' } as const;
 export const HOST_KEY = '/etc/ssh/ssh_host_ed25519_key';
@@ -37,7 +37,7 @@ export function handoverArchive(handover: Handover): Buffer {
 # The loop device keeps the file when the initramfs is emptied.
 live_medium() {
   device=/dev/loop0
-  live_step losetup $device /${ADDED.system}
+  live_step live-losetup --read-only $device /${ADDED.system}
 }
 # klibc has no cp.
 kexec_place() (umask "$1" && mkdir -p "\${3%/*}" && cat "$2" >"$3")
@@ -82,7 +82,8 @@ ExecStart=/usr/sbin/sshd -D -f ${INSTALLER}/sshd_config
 Description=Show the log of the installer on %I
 
 [Service]
-ExecStart=/usr/bin/tail --lines=+1 -F ${INSTALLER_LOG}
+# The machine may have no serial port.
+ExecStart=-/usr/bin/tail --lines=+1 -F ${INSTALLER_LOG}
 StandardOutput=file:/dev/%I
 StandardError=null
 `,
@@ -90,7 +91,7 @@ StandardError=null
     [
       `/etc/systemd/system/${INSTALLER_UNIT}.d/kexec.conf`,
       `[Unit]
-Wants=clusteros-installer-ssh.service clusteros-installer-log@tty1.service clusteros-installer-log@console.service
+Wants=clusteros-installer-ssh.service clusteros-installer-log@tty1.service clusteros-installer-log@ttyS0.service
 
 [Service]
 ExecStart=
