@@ -137,7 +137,8 @@ test('the guest never runs the steps that are only for containers', () => {
     all.filter((file) => file.path.endsWith('/removes')).flatMap((file) => file.text.split('\n')),
   );
   assert.deepEqual(
-    removed.filter((place) => /^\/(dev|boot|usr\/lib\/modules)\b/.test(place)),
+    // The links to a previous kernel go on every target.
+    removed.filter((place) => /^\/(dev|boot|usr\/lib\/modules)\b/.test(place) && !place.endsWith('.old')),
     [],
   );
   assert.equal(machinePlan(disk), disk);
@@ -155,13 +156,15 @@ test("the folder has the files that the direct engine's hooks copy", async () =>
     }
 });
 
-test('the base image of Debian has only the layer base', () => {
+test('the base image of Debian has only the layers base and network', () => {
   const plan = planOf('debian-13');
   const base = basePlan(plan);
   assert.ok(base.packages.length < plan.packages.length);
   assert.ok(base.packages.every((name) => plan.packages.includes(name)));
   assert.ok(base.packages.includes('openssh-server') && base.packages.includes('cloud-init'));
   assert.ok(!base.files.some((file) => file.path === '/etc/clusteros/node.yaml'));
+  // Packer logs in over the network.
+  assert.ok(base.units.some(({ unit }) => unit === 'systemd-networkd.service'));
   // What is put into /home or /var/lib there is part of the image.
   assert.ok(!base.units.some(({ unit }) => unit === 'clusteros-state.service'));
 });

@@ -27,15 +27,18 @@ if [ -b "$disk" ]; then
   # Without what is mounted over it: /proc and /dev are folders of the root file system too. And without what belongs
   # to this disk: each target's assembly writes its own.
   root=$(mktemp -d /run/clusteros-root.XXXXXX)
-  mount --bind / "$root"
-  tar --create --totals --file="$disk" --directory="$root" --sort=name --numeric-owner --one-file-system --format=pax \
+  mount --bind --make-private / "$root"
+  # Ubuntu's cloud images have a partition for it.
+  ! mountpoint -q /boot || mount --bind /boot "$root/boot"
+  tar --create --totals --file="$disk" --directory="$root" --sort=name --numeric-owner --format=pax \
     --xattrs --xattrs-include='*' --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime \
     --mtime="@$SOURCE_DATE_EPOCH" --clamp-mtime \
     --exclude='./etc/fstab' --exclude='./boot/grub/clusteros.cfg' \
     --exclude='./etc/repart.d/20-root-b.conf' --exclude='./etc/repart.d/30-state.conf' \
-    --exclude='./lost+found' --exclude='./efi' --exclude='./tmp/*' --exclude='./var/tmp/*' --exclude='./run/*' \
+    --exclude='./lost+found' --exclude='./efi' --exclude='./boot/lost+found' --exclude='./boot/efi' \
+    --exclude='./tmp/*' --exclude='./var/tmp/*' --exclude='./run/*' \
     --exclude='./var/log/journal' --exclude='./usr/local/bin/node-agent' . 2>/run/clusteros-totals
-  umount "$root"
+  umount --recursive "$root"
   bytes=$(sed -n 's/^Total bytes written: \([0-9]*\).*/\1/p' /run/clusteros-totals)
   # The last sector says that all of it is there.
   last=$(($(blockdev --getsize64 "$disk") / 512 - 1))

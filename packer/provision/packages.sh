@@ -20,14 +20,15 @@ apt() {
   DEBIAN_FRONTEND=noninteractive apt-get -qq -y \
     -o APT::Install-Recommends=false -o Acquire::Languages=none -o Acquire::Retries=2 \
     -o APT::AutoRemove::RecommendsImportant=false -o APT::AutoRemove::SuggestsImportant=false \
-    -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confnew \
+    -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confnew \
     -o DPkg::Path=/usr/lib/clusteros-build:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }
 
 apt update
 # One word for each package: their names have no spaces.
+# What they displace is purged: the kernel hook of dracut (Ubuntu 26.04) would stay and write the initramfs too.
 # shellcheck disable=SC2046
-apt install $(cat "$here/../layers/packages")
+apt install --purge $(cat "$here/../layers/packages")
 apt dist-upgrade
 # Remove the other packages of the cloud image, unless a package of the node needs them.
 # shellcheck disable=SC2046
