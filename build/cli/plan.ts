@@ -78,6 +78,7 @@ function planAsText(plan: Plan, cache: readonly CacheState[]): string {
         `suites    ${apt.suites.map(({ suite }) => suite).join(' ')} (${apt.components.join(' ')})`,
         `keyring   ${apt.keyring}`,
         `time      ${plan.epoch === undefined ? "the archive's own date" : new Date(plan.epoch * 1000).toISOString()} on every file`,
+        ...(plan.base.distribution === 'ubuntu' ? [untried(plan)] : []),
       ],
     ],
     [
@@ -106,6 +107,10 @@ function planAsText(plan: Plan, cache: readonly CacheState[]): string {
   return sections
     .map(([title, lines]) => [title, ...lines.map((line) => `  ${line}`)].join('\n'))
     .join('\n\n');
+}
+
+function untried({ base }: Plan): string {
+  return `untested  ${base.name} has not been built from Ubuntu's archive by this project; debian-13 is tested`;
 }
 
 /** Nothing for images without them: most. */
