@@ -1,4 +1,4 @@
-# Builds, verifies and boots the image on a runner that GitHub hosts. Copy this file to .github/workflows/.
+# Builds, verifies and boots the image of each base on a runner that GitHub hosts. Copy this file to .github/workflows/.
 name: image
 on: [push, workflow_dispatch]
 permissions:
@@ -8,6 +8,12 @@ jobs:
   image:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        base: [debian-13, ubuntu-24.04, ubuntu-26.04]
+    env:
+      BASE: ${{ matrix.base }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v6
@@ -17,8 +23,8 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/clusteros
-          key: clusteros-${{ github.run_id }}
-          restore-keys: clusteros-
+          key: clusteros-${{ matrix.base }}-${{ github.run_id }}
+          restore-keys: clusteros-${{ matrix.base }}-
 
       # The runner has KVM, but its account may not use it.
       - run: sudo chown "$USER" /dev/kvm
@@ -27,10 +33,10 @@ jobs:
       - run: npm run setup
       - run: sudo apt-get install --yes debian-archive-keyring
 
-      - run: npx clusteros-build release --base debian-13
-      - run: npx clusteros-build boot --run 'sudo node-agent status'
+      - run: npx clusteros-build release --base "$BASE"
+      - run: npx clusteros-build boot --run 'srun hostname && sudo node-agent status'
       - run: npx clusteros-build cache prune
       - uses: actions/upload-artifact@v5
         with:
-          name: release
+          name: release-${{ matrix.base }}
           path: dist/release/
