@@ -1,4 +1,4 @@
-import type { Layer } from './layer.ts';
+import { BASE_NAMES, type Layer } from './layer.ts';
 
 /** Hardware that hypervisors show and no node uses. Its drivers stay: `modprobe NAME` loads them. */
 const UNUSED = [
@@ -26,6 +26,21 @@ export const virtual: Layer = {
 ${UNUSED.map((name) => `blacklist ${name}\n`).join('')}`,
     },
   ],
+  links: [],
+  units: [],
+  removes: [],
+};
+
+/**
+ * The quotas of the layer `home`, on a base that has their module in linux-modules-extra. Only this package keeps that
+ * one at the version of the kernel, and it brings all firmware. Not part of `home`: an adopted machine keeps its kernel.
+ */
+export const quotaModule: Layer = {
+  name: 'quotas',
+  summary: "the kernel's module for quotas",
+  notOn: BASE_NAMES.filter((name) => name !== 'ubuntu-24.04'),
+  packages: { 'ubuntu-24.04': ['linux-image-generic'] },
+  files: [],
   links: [],
   units: [],
   removes: [],
