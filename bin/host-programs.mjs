@@ -7,7 +7,9 @@ import { SetupError } from './setup-error.mjs';
 
 /**
  * @typedef {{ name: string, program?: string, files?: string[], package: string, neededBy: string,
- *   onlyForBase?: string, onlyForTests?: boolean, version?: string[] }} HostProgram
+ *   onlyForBase?: string, onlyForTests?: boolean, version?: string[], optional?: boolean, newerPackage?: string }} HostProgram
+ *   `optional`: some releases lack its package, and its tests are skipped there. `newerPackage`: later releases have
+ *   the program in this one.
  */
 
 /**
@@ -65,20 +67,47 @@ export function ensureHostPrograms(options = {}) {
   const family = familyOf(osRelease);
   const missing = missingPrograms(hostPrograms(options), family ?? 'debian', isPresent);
   if (missing.length === 0) return [];
+  const needed = missing.filter((entry) => !entry.optional);
   if (family === undefined) {
+    if (needed.length === 0) return [];
     throw new SetupError('this is not a Debian or Ubuntu machine, and programs are missing', {
-      evidence: explain(missing),
+      evidence: explain(needed),
       fix: 'install these programs with your package manager, or use a Debian or Ubuntu machine',
     });
   }
-  const packages = [...new Set(missing.map((entry) => entry.package))].sort();
-  process.stderr.write(`clusteros: installing with apt-get: ${packages.join(' ')}\n${explain(missing)}\n`);
-  aptInstall(packages, asRoot(packages));
-  const still = missing.filter((entry) => !isPresent(entry));
+  // An optional program is worth neither sudo nor an update on every run.
+  if (needed.length === 0 && (process.getuid?.() !== 0 || offeredFor(missing).size === 0)) return [];
+  const prefix = asRoot([
+    ...new Set(choosePackages(needed, offeredFor(needed)).map((entry) => entry.package)),
+  ]);
+  const known = offeredFor(missing);
+  if (choosePackages(needed, known).some((entry) => !known.has(entry.package))) aptGet(['update'], prefix);
+  const chosen = choosePackages(missing, offeredFor(missing));
+  const packages = [...new Set(chosen.map((entry) => entry.package))].sort();
+  process.stderr.write(`clusteros: installing with apt-get: ${packages.join(' ')}\n${explain(chosen)}\n`);
+  aptInstall(packages, prefix);
+  const still = needed.filter((entry) => !isPresent(entry));
   if (still.length === 0) return packages;
   throw new SetupError('programs are still missing after packages were installed', {
     evidence: explain(still),
   });
+}
+
+/**
+ * The programs with the packages that have them on this release, without the optional ones that it lacks. Pure.
+ *
+ * @param {readonly HostProgram[]} entries
+ * @param {ReadonlySet<string>} offered by apt
+ * @returns {HostProgram[]}
+ */
+export function choosePackages(entries, offered) {
+  return entries
+    .map((entry) =>
+      entry.newerPackage && offered.has(entry.newerPackage)
+        ? { ...entry, package: entry.newerPackage }
+        : entry,
+    )
+    .filter((entry) => !entry.optional || offered.has(entry.package));
 }
 
 /** @param {readonly HostProgram[]} entries */
@@ -116,7 +145,6 @@ function asRoot(packages) {
  */
 function aptInstall(packages, prefix) {
   const install = ['install', '--yes', '--no-install-recommends', ...packages];
-  if (!allKnown(packages)) aptGet(['update'], prefix);
   // A stale index names versions that the mirror no longer has: one update, one more try.
   let output = tryAptGet(install, prefix);
   if (output !== undefined) {
@@ -126,16 +154,15 @@ function aptInstall(packages, prefix) {
   if (output !== undefined) throw aptFailed(output, packages);
 }
 
-/** @param {readonly string[]} packages */
-function allKnown(packages) {
-  const { stdout } = spawnSync('apt-cache', ['policy', ...packages], {
+/** The packages of these programs that apt can install. @param {readonly HostProgram[]} entries */
+function offeredFor(entries) {
+  const names = entries.flatMap((entry) => [entry.package, entry.newerPackage ?? []].flat());
+  const { stdout } = spawnSync('apt-cache', ['policy', ...names], {
     encoding: 'utf8',
     env: aptEnvironment(),
   });
-  return (
-    (stdout ?? '').split('\n').filter((line) => /^ {2}Candidate: (?!\(none\))/.test(line)).length >=
-    packages.length
-  );
+  const offered = (stdout ?? '').matchAll(/^([^\s:]+).*:\n.*\n {2}Candidate: (?!\(none\))/gm);
+  return new Set([...offered].map(([, name = '']) => name));
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { aptFailed, familyOf, hostPrograms, missingPrograms } from './host-programs.mjs';
+import { aptFailed, choosePackages, familyOf, hostPrograms, missingPrograms } from './host-programs.mjs';
 import { checkNodeBinaries, nodeRelease } from './node-binary.mjs';
 import { checkNode, npmFailed, ROOT, sameTree } from './npm-packages.mjs';
 
@@ -74,6 +74,19 @@ test('the list of host programs is complete, without the keyring of another dist
     missingPrograms(all, 'ubuntu', () => true),
     [],
   );
+});
+
+test('a host gets each program from the package that its release has, and may lack Packer', () => {
+  const wanted = hostPrograms({ tests: true }).filter(({ name }) =>
+    /^(packer|dockerd?|bmaptool|serf)$/.test(name),
+  );
+  const chosen = (...offered: string[]) =>
+    choosePackages(wanted, new Set(offered)).map((entry) => entry.package);
+  const debian12 = ['bmap-tools', 'serf', 'packer', 'docker.io'];
+  assert.deepEqual(chosen(...debian12), [...debian12, 'docker.io']);
+  const debian13 = ['bmaptool', 'serf', 'docker-cli', 'docker.io'];
+  assert.deepEqual(chosen('bmap-tools', ...debian13), debian13);
+  assert.ok(chosen().includes('serf'), 'a required package that apt lacks is left for apt to name');
 });
 
 test('errors of npm and apt name the cause', () => {
