@@ -1,3 +1,4 @@
+import * as path from 'node:path';
 import Handlebars from 'handlebars';
 import { files } from '../build/host.ts';
 import { yamlValue } from './yaml-text.ts';
@@ -49,7 +50,7 @@ handlebars.registerHelper('yaml', yamlValue);
 
 const templates = new Map<TemplateName, (values: unknown) => string>();
 for (const name of NAMES) {
-  const text = await files.readText(new URL(`templates/${name}`, import.meta.url).pathname);
+  const text = await files.readText(path.join(import.meta.dirname, 'templates', name));
   templates.set(name, handlebars.compile(text, { noEscape: true, strict: true }));
 }
 

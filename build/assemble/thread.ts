@@ -1,4 +1,5 @@
 import { parentPort, Worker } from 'node:worker_threads';
+import { NODE_FLAGS } from '../../bin/installation.mjs';
 
 /** A thread that answers questions, in their order. */
 interface Thread<Question, Answer> {
@@ -16,7 +17,7 @@ const END = null;
 
 /** @param module calls {@link answerQuestions} */
 export function startThread<Question extends object, Answer>(module: URL): Thread<Question, Answer> {
-  const worker = new Worker(module, { execArgv: [] });
+  const worker = new Worker(module, { execArgv: NODE_FLAGS });
   const waiting: PromiseWithResolvers<Answer>[] = [];
   const ended = Promise.withResolvers<void>();
   let failed: Error | undefined;
