@@ -4,7 +4,7 @@
  */
 export * as blockDevice from './host/block-device.ts';
 export * as clock from './host/clock.ts';
-export { COMMAND } from './host/command-name.ts';
+export { COMMAND, SUDO_COMMAND } from './host/command-name.ts';
 export { download } from './host/download.ts';
 export { ENDS_WITH_US, IN_OWN_NAMESPACES } from './host/ends-with-us.ts';
 export * as files from './host/files.ts';

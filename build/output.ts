@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { isLeftover, ownOwner } from './cache/owner.ts';
 import { OperatorError } from './errors.ts';
-import { COMMAND, files } from './host.ts';
+import { COMMAND, files, SUDO_COMMAND } from './host.ts';
 import { assertMayFill, inTheWay } from './may-write.ts';
 import { MANIFEST, manifestsAmong, parseSums, SIGNATURE, SUMS } from './trust/checksums.ts';
 import { type ManifestView, viewManifest } from './trust/manifest-view.ts';
@@ -43,7 +43,7 @@ export async function removeLeftovers(output: string): Promise<void> {
 }
 
 const BY_FLASH = (device: string) =>
-  `${COMMAND} image --target usb; sudo ${COMMAND} flash ${device} dist/NAME-usb/NAME-usb.img.zst`;
+  `${COMMAND} image --target usb; ${SUDO_COMMAND} flash ${device} dist/NAME-usb/NAME-usb.img.zst`;
 
 /** The names in a folder of artifacts: those that its manifest accounts for, and those that are not ours. */
 export async function lookInto(folder: string): Promise<{ ours: string[]; others: string[] }> {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
-import { COMMAND, files, run } from '../build/host.ts';
+import { COMMAND, files, run, SUDO_COMMAND } from '../build/host.ts';
 import type { Intent } from '../build/may-write.ts';
 import { SEED_LABEL, type SeedFile, volumeId } from './seed.ts';
 
@@ -50,7 +50,7 @@ export const SEED_INTENT: Intent = {
   what: 'the seed',
   ours: isOwnVolume,
   onDevice: (device: string) =>
-    `${COMMAND} seed --format fat --output seed.img; sudo ${COMMAND} flash ${device} seed.img`,
+    `${COMMAND} seed --format fat --output seed.img; ${SUDO_COMMAND} flash ${device} seed.img`,
 };
 
 function withTail(volume: Buffer): Buffer {

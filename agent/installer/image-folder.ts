@@ -89,7 +89,7 @@ function noImage(message: string, cause?: unknown): AgentError {
     code: 'install.image',
     exit: 'storage',
     message,
-    fix: 'write the medium again, and let it be verified: npx clusteros-build flash',
+    fix: 'write the medium again, and let it be verified: clusteros-build flash',
     cause,
   });
 }

@@ -50,7 +50,7 @@ export async function writeRanges(
       throw new DeviceFault(
         'source',
         `the image is damaged: ${range.length} bytes at ${range.offset} do not match its block map`,
-        { fix: 'fetch or build it again, and check it with: npx clusteros-build verify' },
+        { fix: 'fetch or build it again, and check it with: clusteros-build verify' },
       );
     }
   }

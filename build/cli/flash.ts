@@ -20,7 +20,17 @@ import { asOperatorError } from '../flash/fault.ts';
 import { type FlashOptions, flash } from '../flash/flash.ts';
 import { assertSeedExists, assertTakesSeed, putSeed } from '../flash/seed-onto.ts';
 import { besides, openSource } from '../flash/source.ts';
-import { blockDevice, COMMAND, clock, files, pasteable, places, run, thisMachine } from '../host.ts';
+import {
+  blockDevice,
+  COMMAND,
+  clock,
+  files,
+  pasteable,
+  places,
+  run,
+  SUDO_COMMAND,
+  thisMachine,
+} from '../host.ts';
 import type { Progress } from '../progress.ts';
 import { readPublicKey } from '../trust/sign-key.ts';
 import { type Finding, folderOf, isSound, verifyFolder } from '../trust/verify.ts';
@@ -58,7 +68,7 @@ export const registerFlash: Register = (program, context) => {
       `
 Examples:
   ${COMMAND} flash
-  sudo ${COMMAND} flash /dev/sdb dist/clusteros-debian-13-amd64-usb/clusteros.img.zst --seed seed.img
+  ${SUDO_COMMAND} flash /dev/sdb dist/clusteros-debian-13-amd64-usb/clusteros.img.zst --seed seed.img
 
 Flashing erases the device. If it holds data, confirm by typing its serial, or pass --wipe SERIAL.
 A device that is mounted or that this system runs from is always refused.

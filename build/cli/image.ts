@@ -4,7 +4,7 @@ import type { PlanFlags } from '../definition/make-plan.ts';
 import { humanSize } from '../definition/size.ts';
 import { ENGINES, engineNamed } from '../engines.ts';
 import { type BuildEvent, eventProgress } from '../events.ts';
-import { COMMAND, clock } from '../host.ts';
+import { COMMAND, clock, SUDO_COMMAND } from '../host.ts';
 import { type BuiltImage, buildImages } from '../pipeline.ts';
 import type { Progress } from '../progress.ts';
 import { readSignKey } from '../trust/sign-key.ts';
@@ -103,5 +103,5 @@ sha256   ${sha256}`,
 const NEXT: Readonly<Partial<Record<string, (image: string) => string>>> = {
   qcow2: () => `${COMMAND} boot       start it in a virtual machine and get a shell`,
   docker: (image) => `${COMMAND} cluster up --image ${image}       five nodes under Docker`,
-  usb: (image) => `sudo ${COMMAND} flash DEVICE ${image}       onto a USB stick`,
+  usb: (image) => `${SUDO_COMMAND} flash DEVICE ${image}       onto a USB stick`,
 };

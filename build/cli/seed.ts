@@ -9,7 +9,7 @@ import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName } from '../file-systems.ts';
-import { COMMAND, pasteable, places } from '../host.ts';
+import { COMMAND, pasteable, places, SUDO_COMMAND } from '../host.ts';
 import { assertMayWrite, outputFile } from '../may-write.ts';
 import type { Context, Register } from './context.ts';
 
@@ -192,6 +192,6 @@ function resultAsText(output: string, input: SeedInput): string {
     'Attach it as a second drive; machines find it by its label CIDATA:',
     `  QEMU     ${pasteable(['-drive', `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,readonly=on`])}`,
     `  libvirt  virt-install ... ${pasteable(['--disk', `path=${output},readonly=on`])}`,
-    `  metal    sudo ${COMMAND} flash DEVICE ${pasteable([file])}       onto a second stick`,
+    `  metal    ${SUDO_COMMAND} flash DEVICE ${pasteable([file])}       onto a second stick`,
   ].join('\n');
 }

@@ -19,7 +19,7 @@ export const COMPOSE_NEEDED = 'Docker Compose 2 (docker compose); docker-compose
 
 const HEAD = `# A Cluster-OS quick cluster, for: docker compose --file compose.yaml up --detach
 # Needs ${COMPOSE_NEEDED}.
-# Without Compose 2: npx clusteros-build cluster up starts the same nodes.
+# Without Compose 2: clusteros-build cluster up starts the same nodes.
 # Written by clusteros-build cluster compose.
 `;
 

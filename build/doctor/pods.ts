@@ -2,7 +2,7 @@
  * Whether containers on this machine can run pods. A container brings its own programs along, but the kernel is the
  * machine's, and no container may load a module.
  */
-import { COMMAND, tryRun } from '../host.ts';
+import { SUDO_COMMAND, tryRun } from '../host.ts';
 
 /** What k3s uses of the kernel, by the word that {@link TRIAL} prints when it is missing. */
 const NEEDS: Readonly<Record<string, { readonly lacks: string; readonly fix: string }>> = {
@@ -52,7 +52,7 @@ export async function probePods(signal?: AbortSignal): Promise<PodsVerdict> {
     : {
         ok: false,
         reason: `not tested: ${stderr.trim().split('\n').at(-1)}`,
-        fix: `sudo ${COMMAND} doctor`,
+        fix: `${SUDO_COMMAND} doctor`,
       };
 }
 
