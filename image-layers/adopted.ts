@@ -12,8 +12,9 @@ export const HOST_PACKAGES = [
   'procps',
 ] as const;
 
-/** Files of the layers that would change how the people of the machine itself log in or become root. */
+/** Files of the layers that would change how the people of the machine itself log in, become root or read manuals. */
 export const LEFT_TO_HOST: readonly string[] = [
   '/etc/ssh/sshd_config.d/15-clusteros-home.conf',
   '/etc/sudoers.d/20-clusteros-accounts',
+  '/usr/local/bin/man',
 ];

@@ -15,6 +15,7 @@ import { jobLogins } from './job-logins.ts';
 import { jupyterhub } from './jupyterhub.ts';
 import { k3s } from './k3s.ts';
 import type { BaseName, Layer } from './layer.ts';
+import { manual } from './manual.ts';
 import { mesh } from './mesh.ts';
 import { mpi } from './mpi.ts';
 import { network } from './network.ts';
@@ -30,6 +31,7 @@ const NODE = [
   mesh,
   consensus,
   agent,
+  manual,
   roles,
   nodeMetrics,
   gateway,
