@@ -126,8 +126,11 @@ test('every masked unit exists in a package of Debian', async () => {
 
 test('no package is listed twice in the layers', () => {
   for (const base of BASE_NAMES) {
-    const names = ALL_LAYERS.flatMap((layer) => packagesOf(layer, base));
-    assert.deepEqual(duplicates(names), [], base);
+    // No image has both of these.
+    for (const left of ['hardware', 'quotas']) {
+      const names = ALL_LAYERS.flatMap((layer) => (layer.name === left ? [] : packagesOf(layer, base)));
+      assert.deepEqual(duplicates(names), [], base);
+    }
   }
 });
 

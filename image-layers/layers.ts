@@ -22,7 +22,7 @@ import { network } from './network.ts';
 import { nodeMetrics } from './node-metrics.ts';
 import { roles } from './roles.ts';
 import { slurm } from './slurm.ts';
-import { virtual } from './virtual.ts';
+import { quotaModule, virtual } from './virtual.ts';
 
 /** What makes a node of a system that boots. */
 const NODE = [
@@ -49,9 +49,9 @@ const METAL = [base, network, clock, awake, hardware, ...NODE] as const;
 
 /** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
 const LAYERS = {
-  qcow2: [base, network, clock, awake, virtual, ...NODE],
+  qcow2: [base, network, clock, awake, virtual, quotaModule, ...NODE],
   // The same packages, so that both come from one tree.
-  docker: [base, network, clock, awake, virtual, ...NODE, container],
+  docker: [base, network, clock, awake, virtual, quotaModule, ...NODE, container],
   usb: METAL,
   iso: METAL,
 } as const satisfies Record<string, readonly Layer[]>;
@@ -62,6 +62,7 @@ export const ALL_LAYERS: readonly Layer[] = [
   clock,
   awake,
   virtual,
+  quotaModule,
   hardware,
   ...NODE,
   container,
@@ -77,6 +78,7 @@ export function layersFor(
   base: BaseName,
 ): readonly Layer[] {
   const left = new Set<string>(OPTIONAL_LAYERS.filter((name) => !wanted[name]));
+  if (!wanted.home) left.add(quotaModule.name);
   return LAYERS[target].filter((layer: Layer) => !left.has(layer.name) && !layer.notOn?.includes(base));
 }
 
@@ -101,6 +103,7 @@ const IMAGE_ONLY: readonly Layer[] = [
   clock,
   awake,
   virtual,
+  quotaModule,
   accountTables,
   jupyterhub,
   jobLogins,
