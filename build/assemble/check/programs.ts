@@ -24,7 +24,7 @@ export function programFaults(
       const why = place === undefined ? 'is not in the image' : whyMissing(image, place);
       return {
         cause: `${first?.caller} runs ${program}, which ${why}`,
-        fix: `add its package under packages: in the definition; this names it: apt-file search ${program.startsWith('/') ? '' : 'bin/'}${program}`,
+        fix: `add its package under packages: in the definition; to find it: apt-file search ${program.startsWith('/') ? '' : 'bin/'}${program}`,
       };
     });
 }
