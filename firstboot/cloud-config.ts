@@ -16,6 +16,7 @@ export const CLOUD_SEED = '/run/clusteros/cloud';
  * - **Names.** `preserve_hostname: true`: without a `hostname:` the node names itself. A seed with a name says
  *   `preserve_hostname: false` too.
  *
+ * - **Not for the network.** netplan gets the seed's network-config, and cloud-init an empty one: image-layers/network.ts.
  * - **Not for the usual seed.** What `clusteros-build seed` writes is applied by a script of the image before
  *   cloud-init would start, in a tenth of the time; any other line of user-data, and cloud-init applies all of it.
  *

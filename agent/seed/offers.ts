@@ -18,6 +18,7 @@ import {
   NODE_FILES,
   SEED_FOLDER,
 } from './names.ts';
+import { netplanFiles, netplanOffers } from './netplan-result.ts';
 import { otherVolumeOffers, otherVolumesFile } from './other-volumes.ts';
 import { heldSettingsFile } from './store.ts';
 import { tokenFile } from './token-file.ts';
@@ -153,19 +154,6 @@ export function cloudResultOffer({ errors, warnings }: CloudResult): Offer | und
   return warnings.length > 0 ? { ...offer, content: { ignored: told('warnings', warnings) } } : undefined;
 }
 
-/** Why the machine does not have its network configuration: apply-network-config of the image writes it. */
-function netplanRefusal({ run }: Paths): string {
-  return path.join(run, 'network-refused');
-}
-
-async function netplanOffers(paths: Paths): Promise<Offer[]> {
-  const found = await files.readLimited(netplanRefusal(paths), OFFER_LIMIT);
-  if (found === undefined) return [];
-  const lines = found.bytes.toString('utf8').trim().split('\n');
-  const refusal = lines.join('; ').replace(/[^\x20-\x7e]/g, '?');
-  return [{ source: 'seed', item: 'netplan', place: 'netplan', content: { refusal } }];
-}
-
 /** The installer's own settings on the seed, and what only looks like them. */
 export async function readInstallSettings(paths: Paths): Promise<{
   readonly file: string;
@@ -218,7 +206,7 @@ export async function offersMark(paths: Paths): Promise<string> {
   const entries = [
     userDataIgnored(paths),
     otherVolumesFile(paths),
-    netplanRefusal(paths),
+    ...netplanFiles(paths),
     cloudStatus(paths, 'status.json'),
     cloudStatus(paths, 'result.json'),
     paths.config,
