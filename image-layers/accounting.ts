@@ -8,6 +8,7 @@ export const accounting: Layer = {
   notOn: ['debian-12'],
   // Not mariadb-server: all that it adds is a server that starts with the machine.
   packages: { all: ['mariadb-client', 'mariadb-server-core', 'slurmdbd'] },
+  programs: ['sacctmgr'],
   files: [
     {
       path: '/usr/lib/clusteros/slurm-database',

@@ -10,6 +10,9 @@ export const agent: Layer = {
   summary: 'the node agent',
   // The Node inside is linked with it (and with libstdc++6, which apt itself needs).
   packages: { all: ['libatomic1'] },
+  // Its units, and its installer.
+  programs:
+    'journalctl systemd-run blockdev install losetup lsblk mount readlink tune2fs umount wipefs'.split(' '),
   files: [
     {
       path: '/etc/systemd/system/node-agent.service',

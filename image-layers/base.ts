@@ -57,6 +57,8 @@ export const base: Layer = {
     'ubuntu-24.04': ['linux-image-virtual', 'tzdata-legacy'],
     'ubuntu-26.04': ['linux-image-virtual', 'systemd-repart', 'tzdata-legacy'],
   },
+  // The root, and the volumes of seeds.
+  modules: ['ext4', 'isofs', 'vfat'],
   files: [
     // The last file has the last word, and Ubuntu's package writes a list of data sources into 90_dpkg.cfg.
     { path: '/etc/cloud/cloud.cfg.d/91-clusteros.cfg', mode: 0o644, text: CLOUD_CONFIG },

@@ -175,6 +175,7 @@ export const home: Layer = {
   name: 'home',
   summary: 'shared home directories over NFS',
   packages: { all: ['nfs-kernel-server', 'quota', 'rsync'] },
+  modules: ['nfsd', 'nfsv4'],
   files: [...MOUNT, ...HOME_SERVER_FILES, ...LOGINS],
   links: [],
   units: [

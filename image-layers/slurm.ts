@@ -13,6 +13,7 @@ export const slurm: Layer = {
     'ubuntu-24.04': ['libpmix2t64'],
   },
   insecure: [{ name: 'slurmctld', version: '24.11.5-4', fixedIn: 'trixie-security' }],
+  programs: ['sbatch', 'scancel', 'scontrol', 'sinfo', 'squeue'],
   files: [
     {
       path: '/etc/systemd/system/clusteros-node-munge.service',
