@@ -66,7 +66,7 @@ test('an invalid SSH key is named by its position, and never shown', () => {
   }
 });
 
-test('network settings that cloud-init ignores are refused', () => {
+test('network settings without an interface, or with a mistake, are refused', () => {
   const mistakesOf = (ethernets: unknown) => checkSeed({ ...good, network: { version: 2, ethernets } });
   assert.match(mistakesOf({}).join(), /expected at least one interface/);
   assert.match(mistakesOf({ lan: 7 }).join(), /^network.ethernets.lan: expected a map$/);

@@ -41,9 +41,7 @@ export const seedSchema = z.strictObject({
   network: z
     .union([z.literal('dhcp'), networkSchema])
     .default('dhcp')
-    .describe(
-      'dhcp on every wired interface, or a network-config of version 2, as far as cloud-init applies it.',
-    ),
+    .describe('dhcp on every wired interface, or a configuration of netplan: docs/network.md.'),
   timezone: z
     .string()
     .superRefine((name, context) => {
