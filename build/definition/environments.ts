@@ -1,8 +1,10 @@
 /** Lock files of the kernels of notebooks. */
 import * as path from 'node:path';
 import type { Mistake } from '../../settings/mistakes.ts';
+import { pastedIn } from '../../settings/pasted.ts';
 import { readText } from '../../settings/text.ts';
 import { files } from '../host.ts';
+import { OTHER_FILES, OTHER_LINES } from './lock-forms.ts';
 
 export interface LockedEnvironment {
   readonly name: string;
@@ -16,16 +18,22 @@ const LARGEST = 4 << 20;
 /** Nothing but packages with digests: an option or a path could have the build read or run something else. */
 const FORMS = {
   pip: {
-    line: /^\w[\w.-]*(\[[\w,.-]+\])?==[\w.!+]+( ?;[\w\s.'"<>=!~()*]+)?( --hash=sha256:[0-9a-f]{64})+$/,
-    kernel: /^ipykernel==/,
-    expected: 'NAME==VERSION --hash=sha256:DIGEST, as from uv pip compile --generate-hashes',
+    line: /^\w[\w.-]*(\[[\w,.-]+\])?==[\w.!+]+( ?;(?:[\w .,'"<>=!~()*]|\b-\b)+)?( --hash=sha256:[0-9a-f]{64})+$/,
+    kernel: /^ipykernel(\[.*?\])?==/i,
+    expected: 'NAME==VERSION --hash=sha256:DIGEST',
+    command: 'uv pip compile --generate-hashes',
   },
   conda: {
     line: /^https:\/\/[^\s@#]+\/(linux-64|noarch)\/[^\s/#]+\.(conda|tar\.bz2)#(sha256:)?[0-9a-f]{64}$/,
     kernel: /\/ipykernel-\d/,
-    expected: 'https://URL#SHA256 for linux-64, as from conda list --explicit --sha256',
+    expected: 'https://URL#SHA256 for linux-64',
+    command: 'conda list --explicit --sha256',
   },
 } as const;
+
+/** What the build does anyway. */
+const WITHOUT_EFFECT =
+  /^(|@EXPLICIT|(-i|--(extra-)?index-url)[ =]https:\/\/pypi\.(python\.)?org\/simple\/?|--only-binary[ =]\S+|--prefer-binary|--require-hashes)$/;
 
 /** @param locks files by the names of their environments, relative to the folder. @throws OperatorError `file.*` */
 export async function readEnvironments(locks: Readonly<Record<string, string>>, folder: string) {
@@ -50,19 +58,29 @@ async function readLock(file: string) {
 
 /** Requirements of pip with hashes, or an explicit list of conda; otherwise its first mistake. Pure. */
 export function parseLock(text: string): Omit<LockedEnvironment, 'name'> | string {
-  const tool = /^@EXPLICIT\s*$/m.test(text) ? 'conda' : 'pip';
+  const plain = text.replace(/\r\n?/g, '\n');
+  const other = OTHER_FILES.find(([pattern]) => pattern.test(plain));
+  if (other !== undefined) return other[1];
+  const tool = /^[^\S\n]*@EXPLICIT[^\S\n]*$/m.test(plain) ? 'conda' : 'pip';
   const form = FORMS[tool];
   const lines: string[] = [];
   let number = 1;
   // A backslash continues a line.
-  for (const written of text.split(/(?<!\\\r?)\n/)) {
+  for (const written of plain.replace(/\\[^\S\n]+$/gm, '\\').split(/(?<!\\)\n/)) {
     const line = written
       .replace(/(^|\s)#.*/g, '')
       .replace(/[\s\\]+/g, ' ')
+      .replace(/^ ?([\w.-]+) ?(\[[\w, .-]+\])? ?== ?/, (start) => start.replaceAll(' ', ''))
+      .replaceAll('--hash ', '--hash=')
       .trim();
     if (form.line.test(line)) lines.push(line);
-    // The line is not shown: an address may have a password.
-    else if (line !== '' && line !== '@EXPLICIT') return `line ${number}: expected ${form.expected}`;
+    else if (!WITHOUT_EFFECT.test(line)) {
+      const pasted = pastedIn(line)?.replace(/ in column \d+/, '');
+      const cause =
+        pasted === undefined ? OTHER_LINES[tool].find(([it]) => it.test(line))?.[1] : `it has ${pasted}`;
+      // The line is not shown: an address may have a password.
+      return `line ${number}: expected ${cause === undefined ? `${form.expected}, as from ${form.command}` : `${form.expected}; ${cause}`}`;
+    }
     number += written.split('\n').length;
   }
   return lines.some((line) => form.kernel.test(line))
