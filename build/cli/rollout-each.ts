@@ -20,8 +20,8 @@ export interface EachFlags extends Choice {
 /** The options of every command of the family. */
 export function overMachines(command: Command): Command {
   return command
-    .option('--inventory <file>', 'the machines', INVENTORY_NAME)
-    .option('--only <machine...>', 'names, hosts or groups, also ranges such as node-[01-20]')
+    .option('--inventory <file>', 'machines.yaml, an Ansible inventory or a list of hosts', INVENTORY_NAME)
+    .option('--only <machine...>', 'names, hosts or groups, also ranges such as node-[01-20,25]')
     .option('--where <labels>', 'only machines with these labels, such as rack=r1,gpu')
     .option('--parallel <n>', 'how many machines at once', atOnce, 32);
 }
@@ -55,6 +55,7 @@ export async function onMachines<T extends object>(
   verb: Verb<T>,
 ): Promise<void> {
   const inventory = await loadInventory(flags.inventory);
+  for (const note of inventory.notes ?? []) context.note(`clusteros: ${note}`);
   const machines = chooseMachines(inventory.machines, flags);
   const { signal, emit } = context;
   const document = (outcome: Outcome<T>) => ({

@@ -13,6 +13,8 @@ interface Kind {
   readonly create: string;
   /** Where all of its settings are explained. */
   readonly manual: string;
+  /** Bytes; by default those of any YAML document. */
+  readonly largest?: number;
 }
 
 /**
@@ -20,7 +22,10 @@ interface Kind {
  *
  * @throws OperatorError `<name>.missing`, `file.unreadable`
  */
-export async function readDocumentFile(file: string, { name, create }: Kind): Promise<Uint8Array> {
+export async function readDocumentFile(
+  file: string,
+  { name, create, largest = LARGEST_DOCUMENT }: Kind,
+): Promise<Uint8Array> {
   const status = await files.statOrUndefined(file);
   if (!status?.isFile()) {
     throw new OperatorError({
@@ -30,16 +35,18 @@ export async function readDocumentFile(file: string, { name, create }: Kind): Pr
     });
   }
   // A larger file is refused by its size; there is no need to read it for that.
-  return status.size > LARGEST_DOCUMENT ? new Uint8Array(LARGEST_DOCUMENT + 1) : await files.readBytes(file);
+  return status.size > largest ? new Uint8Array(largest + 1) : await files.readBytes(file);
 }
 
-/** Every mistake of a document with its place, as one error. */
+/** Every mistake of a document with its place, as one error. A mistake names its own file if it is in another. */
 export function invalidDocument(
   file: string,
-  mistakes: readonly PlacedMistake[],
+  mistakes: readonly (PlacedMistake & { readonly file?: string | undefined })[],
   { name, manual }: Kind,
 ): OperatorError {
-  const lines = mistakes.slice(0, MOST_SHOWN).map((mistake) => describeMistake(file, mistake));
+  const lines = mistakes
+    .slice(0, MOST_SHOWN)
+    .map((mistake) => describeMistake(mistake.file ?? file, mistake));
   if (mistakes.length > MOST_SHOWN) lines.push(`... and ${mistakes.length - MOST_SHOWN} more`);
   return new OperatorError({
     code: `${name}.invalid`,

@@ -1,7 +1,8 @@
 import { unmet } from '../../agent/config/labels.ts';
-import { nearestWord } from '../../settings/mistakes.ts';
+import { nearestWord, shown } from '../../settings/mistakes.ts';
+import { pastedIn } from '../../settings/pasted.ts';
 import { OperatorError } from '../errors.ts';
-import { hostsIn } from './host-ranges.ts';
+import { hostList, listItems, MOST_HOSTS, TOO_MANY_HOSTS } from './host-ranges.ts';
 import type { Machine } from './machine.ts';
 
 export interface Choice {
@@ -11,27 +12,30 @@ export interface Choice {
   readonly where?: string | undefined;
 }
 
-/** The machines that are meant, in the order of the inventory. Pure. @throws OperatorError `machines.unknown`, `machines.none` */
+/** The machines that are meant, in the order of the inventory. Pure. @throws OperatorError `machines.invalid`, `machines.unknown`, `machines.none` */
 export function chooseMachines(
   machines: readonly Machine[],
   { only, where = '' }: Choice,
 ): readonly Machine[] {
-  const words = only?.flatMap((word) => word.split(/,(?![^[]*\])/)).flatMap(hostsIn);
-  const known = new Set(machines.flatMap(({ name, host, group = name }) => [name, host, group]));
-  const unknown = words?.find((word) => !known.has(word));
+  const words = only === undefined ? undefined : wordsIn(only);
+  const namesOf = ({ name, host, group = name, groups = [] }: Machine) => [name, host, group, ...groups];
+  const known = new Set(machines.flatMap(namesOf));
+  const unknown = [...(words ?? [])].find((word) => !known.has(word));
   if (unknown !== undefined) {
     const nearest = nearestWord(unknown, [...known]);
     throw new OperatorError({
       code: 'machines.unknown',
       message: `the inventory has no machine and no group ${unknown}`,
       fix:
-        nearest === undefined ? 'pass names, hosts or groups of the inventory' : `did you mean ${nearest}?`,
+        nearest === undefined
+          ? 'pass names, hosts or groups of the inventory, with commas between them'
+          : `did you mean ${nearest}?`,
     });
   }
   const chosen = machines.filter(
-    ({ name, host, group, labels }) =>
-      (words === undefined || words.some((word) => [name, host, group].includes(word))) &&
-      unmet(where, labels) === undefined,
+    (machine) =>
+      (words === undefined || namesOf(machine).some((name) => words.has(name))) &&
+      unmet(where, machine.labels) === undefined,
   );
   if (chosen.length > 0) return chosen;
   throw new OperatorError({
@@ -39,4 +43,25 @@ export function chooseMachines(
     message: `no machine has the labels ${where}`,
     fix: 'labels are set in the inventory, at machines and groups',
   });
+}
+
+function wordsIn(only: readonly string[]): ReadonlySet<string> {
+  const invalid = (text: string, reason: string) =>
+    new OperatorError({
+      code: 'machines.invalid',
+      message: `invalid value for --only: ${shown(text)}: ${reason}`,
+      fix: "pass names, groups or ranges, such as --only 'node[01-04,07]'",
+    });
+  const items = only.flatMap(listItems);
+  if (items.length === 0) throw invalid('', 'expected a machine or a group');
+  let count = 0;
+  const words = items.flatMap((item) => {
+    const pasted = pastedIn(item);
+    const list = pasted === undefined ? hostList(item) : `it has ${pasted}`;
+    if (typeof list === 'string') throw invalid(item, list);
+    count += list.count;
+    if (count > MOST_HOSTS) throw invalid(item, TOO_MANY_HOSTS);
+    return list.hosts();
+  });
+  return new Set(words);
 }

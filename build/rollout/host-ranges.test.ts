@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { foldHosts, hostsIn } from './host-ranges.ts';
+import { foldHosts, hostList, listItems } from './host-ranges.ts';
+
+function hostsIn(text: string): string[] {
+  return listItems(text).flatMap((item) => {
+    const list = hostList(item);
+    return typeof list === 'string' ? [list] : list.hosts();
+  });
+}
 
 test('a range of hosts is expanded with its leading zeros, several ranges in all combinations', () => {
   assert.deepEqual(hostsIn('node-[08-10].lab'), ['node-08.lab', 'node-09.lab', 'node-10.lab']);
@@ -8,8 +15,29 @@ test('a range of hosts is expanded with its leading zeros, several ranges in all
   assert.deepEqual(hostsIn('10.0.0.7'), ['10.0.0.7']);
 });
 
-test('a range that is reversed or far too long has no hosts', () => {
-  for (const text of ['n[3-1]', 'n[1-999999]', 'a[1-999]b[1-999]']) assert.deepEqual(hostsIn(text), [], text);
+test('host lists of SLURM, ClusterShell and Ansible mean what they mean there', () => {
+  for (const [text, hosts] of [
+    ['n[01-03,07],gpu1, r[1,3]x[9-10]', 'n01 n02 n03 n07 gpu1 r1x9 r1x10 r3x9 r3x10'],
+    ['n[1,01,099-100]', 'n1 n01 n099 n100'],
+    ['n[1-6/2] m[08:12:2]', 'n1 n3 n5 m08 m10 m12'],
+    ['db-[y:B][:1]', 'db-y0 db-y1 db-z0 db-z1 db-A0 db-A1 db-B0 db-B1'],
+  ] as const)
+    assert.equal(hostsIn(text).join(' '), hosts);
+});
+
+test('a range that is reversed, malformed or too long is refused with its cause', () => {
+  for (const [text, cause] of [
+    ['n[3-1]', /end before it starts/],
+    ['n[1:3:0]', /step/],
+    ['n[1-3', /in pairs/],
+    ['n[1,,3]', /expected ranges/],
+    ['n[1-4097]', /at most 4096/],
+    ['n[1-4000,5000-5999]', /at most 4096/],
+    [`n[1-${'9'.repeat(400)}]`, /at most 4096/],
+    [`n${'[1-2]'.repeat(5000)}`, /at most 4096/],
+  ] as const)
+    assert.match(hostsIn(text).join(), cause);
+  assert.equal(hostsIn('r[1-64]n[1-64]').length, 4096);
 });
 
 test('names that differ in one number are folded into a range, and the others stay', () => {

@@ -82,3 +82,33 @@ test('the example of an inventory is valid', () => {
   const file = path.join(import.meta.dirname, '..', '..', 'examples', 'machines.yaml');
   assert.ok(machinesOf(readFileSync(file, 'utf8')).length > 3);
 });
+
+test('an entry may be a host list, and may have a user and a port', () => {
+  const machines = machinesOf('port: 2\nmachines:\n- n[1,3],me@m:2200\n- "[fd00::1]:2201"\n- fd00::2');
+  assert.deepEqual(
+    machines.map(({ user = '', host, port }) => `${user} ${host} ${port}`),
+    [' n1 2', ' n3 2', 'me m 2200', ' fd00::1 2201', ' fd00::2 2'],
+  );
+  assert.match(mistakesOf('machines:\n- 10.0.0.[08-12]').join(), /octal/);
+  assert.match(mistakesOf('machines:\n- 10.0.0.[250-260]').join(), /up to 255/);
+});
+
+test('the limit of hosts bounds the sum of all ranges, in an inventory and in --only', () => {
+  const ranges = Array.from({ length: 3000 }, (_, index) => `r${index}n[1-4000]`);
+  const forms = [
+    `machines:\n- ${ranges.join('\n- ')}`,
+    ranges.join('\n'),
+    ranges.join(),
+    `all:\n hosts:\n  ${ranges.join(':\n  ')}:`,
+  ];
+  for (const text of forms) assert.match(mistakesOf(text).join('\n'), /^m:\d.*at most 4096 in all$/);
+  assert.match(mistakesOf('n[1-4000]\n'.repeat(3000)).join(), /at most 262144 in all$/);
+  assert.throws(() => chooseMachines(machinesOf(LAB), { only: ranges }), /at most 4096/);
+});
+
+test('--only refuses a range that has no hosts, instead of choosing fewer machines', () => {
+  const machines = machinesOf(LAB);
+  assert.equal(chooseMachines(machines, { only: ['node-[1,2], big'] }).length, 3);
+  for (const only of ['big,node-[2-1]', '', 'node-[1\u20132]'])
+    assert.throws(() => chooseMachines(machines, { only: [only] }), { code: 'machines.invalid' });
+});

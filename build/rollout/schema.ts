@@ -2,21 +2,20 @@ import { z } from 'zod';
 import { labelsSchema } from '../../agent/config/labels.ts';
 import { LABEL } from '../../agent/config/settings.ts';
 import { installSchema } from '../../agent/installer/settings.ts';
-import { hostsIn } from './host-ranges.ts';
+import { ACCOUNT, hostEntry } from './host-entry.ts';
 
 /**
  * The shape of `machines.yaml`: the only source of its types and help texts. The document is a group, which may have
  * groups below it: what a machine does not say itself, its group says, and then the document.
  */
 
-const NAME = /^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$/;
-const ADDRESS_6 = /^[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*$/;
-const host = z.string().refine((text) => {
-  const hosts = hostsIn(text);
-  return hosts.length > 0 && hosts.every((one) => NAME.test(one) || ADDRESS_6.test(one));
-}, 'expected a host name, an address, or a range of them such as node-[01-20]');
+const host = z.string().superRefine((text, context) => {
+  const entry = hostEntry(text);
+  // `user:password@host` must not be repeated.
+  if (typeof entry === 'string')
+    context.addIssue({ code: 'custom', message: entry, params: { secret: /@|pass/i.test(text) } });
+});
 
-const ACCOUNT = '[A-Za-z_][A-Za-z0-9_.-]{0,31}';
 const jump = z
   .string()
   .regex(

@@ -22,7 +22,7 @@ export function sshConfig(
   return `${[
     `Host ${host}`,
     ...indented({
-      Port: port,
+      Port: machine.isPortOpen ? undefined : port,
       User: user,
       ProxyJump: jump,
       HostKeyAlias: hostKeyAlias(machine),
