@@ -137,6 +137,7 @@ test('a medium also needs the programs, the modules and the order of its install
   const builtIn = { [`${MODULES}/modules.builtin`]: 'kernel/ext4.ko\n' };
   const cycle = {
     '/usr/lib/systemd/system/default.target': '-> multi-user.target',
+    '/usr/lib/systemd/system/sysinit.target': '[Unit]\n',
     '/usr/lib/systemd/system/multi-user.target': '[Unit]\nWants=clusteros-seed.service\n',
     '/usr/lib/systemd/system/clusteros-seed.service': '[Unit]\nAfter=multi-user.target\n',
   };

@@ -6,18 +6,17 @@
 import { partsOf, type UnitSetting } from './unit-files.ts';
 
 export interface Dependency {
-  /** `starts` stands for Wants=, Requires= and their like. */
-  readonly kind: 'starts' | 'after' | 'before';
+  readonly kind: 'wants' | 'requires' | 'after' | 'before';
   readonly unit: string;
   /** The setting and its file, or the rule of systemd. */
   readonly reason: string;
 }
 
 const KINDS: Readonly<Record<string, Dependency['kind']>> = {
-  'Unit.Wants': 'starts',
-  'Unit.Requires': 'starts',
-  'Unit.BindsTo': 'starts',
-  'Unit.Upholds': 'starts',
+  'Unit.Wants': 'wants',
+  'Unit.Requires': 'requires',
+  'Unit.BindsTo': 'requires',
+  'Unit.Upholds': 'wants',
   'Unit.After': 'after',
   'Unit.Before': 'before',
 };
@@ -59,14 +58,14 @@ function defaults(name: string, setting: Setting): Added {
   const { stem, type } = partsOf(name);
   switch (type) {
     case 'service':
-      return [...needs('sysinit.target'), ['after', 'basic.target']];
+      return [...after('requires', 'sysinit.target'), ['after', 'basic.target']];
     case 'socket':
     case 'path':
-      return [...needs('sysinit.target'), ['before', `${type}s.target`]];
+      return [...after('requires', 'sysinit.target'), ['before', `${type}s.target`]];
     case 'timer': {
       const clock = setting('Timer.OnCalendar') === '' ? [] : ['time-set.target', 'time-sync.target'];
       return [
-        ...needs('sysinit.target'),
+        ...after('requires', 'sysinit.target'),
         ['before', 'timers.target'],
         ...clock.map((unit) => ['after', unit] as const),
       ];
@@ -89,7 +88,7 @@ function ofMount(setting: Setting): Added {
   const isRemote = options.includes('_netdev') || NETWORK_TYPE.test(setting('Mount.Type'));
   const group = isRemote ? 'remote-fs' : 'local-fs';
   const isAwaited = !options.some((option) => /^(nofail|x-systemd\.(wanted|required)-by=.*)$/.test(option));
-  const network: Added = [['after', 'network.target'], ...needs('network-online.target')];
+  const network: Added = [['after', 'network.target'], ...after('wants', 'network-online.target')];
   return [
     ['after', `${group}-pre.target`],
     ...(isAwaited ? [['before', `${group}.target`] as const] : []),
@@ -122,8 +121,10 @@ function ofService(setting: Setting): Added {
   const writes = ['State', 'Cache', 'Logs'].some((kind) => of(`${kind}Directory`) !== '');
   const hasTmp = YES.test(of('PrivateTmp')) && !YES.test(of('DynamicUser'));
   return [
-    ...of('Sockets').split(/\s+/).flatMap(needs),
-    ...(isOnBus ? needs('dbus.socket') : []),
+    ...of('Sockets')
+      .split(/\s+/)
+      .flatMap((socket) => after('wants', socket)),
+    ...(isOnBus ? after('requires', 'dbus.socket') : []),
     ...(writes ? [['after', 'systemd-remount-fs.service'] as const] : []),
     ...(hasTmp && !NO.test(setting('Unit.DefaultDependencies'))
       ? [['after', 'systemd-tmpfiles-setup.service'] as const]
@@ -131,9 +132,9 @@ function ofService(setting: Setting): Added {
   ];
 }
 
-function needs(unit: string): Added {
+function after(kind: 'wants' | 'requires', unit: string): Added {
   return [
-    ['starts', unit],
+    [kind, unit],
     ['after', unit],
   ];
 }

@@ -181,6 +181,19 @@ test('systemd itself comes to the same verdict in each case', needs('systemd-ana
   }
 });
 
+// As in systemd 257, which deletes the job of such a unit.
+test('a unit that requires a masked one is in no cycle, but one that requires a device is', async () => {
+  const requiring = (name: string) =>
+    faultsIn({
+      ...KEY,
+      ...SOCKET,
+      [`${ETC}/m.service`]: '-> /dev/null',
+      [`${ETC}/key.service.d/x.conf`]: unit(`Requires=${name}`),
+    });
+  assert.equal((await requiring('m.service')).length, 0);
+  assert.equal((await requiring('dev-sda.device')).length, 1);
+});
+
 test('the fault names each step of the cycle, and the file or the rule behind it', async () => {
   const [fault] = await faultsIn({ ...KEY, ...SOCKET });
   assert.deepEqual(fault?.cause.split('\n  ').slice(1), [

@@ -17,10 +17,12 @@ type Order = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 /** Templates can name ever new instances. A system starts some hundred units. */
 const MOST_UNITS = 5_000;
+/** Units of these types come from the running system, or from /etc/fstab. */
+const WITHOUT_FILE = /\.(device|mount|slice|swap)$/;
 
 /** @param system what boots from these files, as the subject of a sentence */
 export async function orderFaults(image: ImageFiles, system: string): Promise<TreeFault[]> {
-  const order = orderOf(await startedUnits(image));
+  const order = orderOf(startable(await wantedUnits(image)));
   const cycle = shortestCycle(order);
   if (cycle === undefined) return [];
   const steps = cycle.map((unit, at) => {
@@ -36,7 +38,7 @@ export async function orderFaults(image: ImageFiles, system: string): Promise<Tr
 }
 
 /** A condition that fails does not take a unit out: systemd looks for cycles first. */
-async function startedUnits(image: ImageFiles): Promise<ReadonlyMap<string, Unit>> {
+async function wantedUnits(image: ImageFiles): Promise<ReadonlyMap<string, Unit>> {
   const { nameOf, settingsOf } = unitFiles(image);
   const units = new Map<string, Unit>();
   const wanted = new Set([nameOf('default.target')]);
@@ -45,10 +47,28 @@ async function startedUnits(image: ImageFiles): Promise<ReadonlyMap<string, Unit
     if (settings === undefined) continue;
     const dependencies = dependenciesOf(name, settings).map((it) => ({ ...it, unit: nameOf(it.unit) }));
     units.set(name, { hasDefaults: hasDefaults(settings), dependencies });
-    for (const { kind, unit } of dependencies)
-      if (kind === 'starts' && wanted.size < MOST_UNITS) wanted.add(unit);
+    for (const unit of startedBy(dependencies)) if (wanted.size < MOST_UNITS) wanted.add(unit);
   }
   return units;
+}
+
+/** Without the units that require a masked or absent one, and without what only those want. The first unit starts the rest. */
+function startable(wanted: ReadonlyMap<string, Unit>): ReadonlyMap<string, Unit> {
+  const possible = new Map(wanted);
+  const isUnmet = ({ kind, unit }: Dependency) =>
+    kind === 'requires' && !possible.has(unit) && !WITHOUT_FILE.test(unit);
+  for (let before = 0; before !== possible.size; ) {
+    before = possible.size;
+    for (const [name, { dependencies }] of possible) if (dependencies.some(isUnmet)) possible.delete(name);
+  }
+  const reached = new Set(wanted.keys().take(1));
+  for (const name of reached)
+    for (const unit of startedBy(possible.get(name)?.dependencies ?? [])) reached.add(unit);
+  return new Map([...possible].filter(([name]) => reached.has(name)));
+}
+
+function startedBy(dependencies: readonly Dependency[]): string[] {
+  return dependencies.filter(({ kind }) => kind === 'wants' || kind === 'requires').map(({ unit }) => unit);
 }
 
 function orderOf(units: ReadonlyMap<string, Unit>): Order {
@@ -66,8 +86,8 @@ function orderOf(units: ReadonlyMap<string, Unit>): Order {
   // A target waits for what it starts, unless that is ordered after it: systemd.target(5).
   for (const [name, target] of units) {
     if (!name.endsWith('.target') || !target.hasDefaults) continue;
-    for (const { kind, unit } of target.dependencies)
-      if (kind === 'starts' && units.get(unit)?.hasDefaults && !order.get(unit)?.has(name))
+    for (const unit of startedBy(target.dependencies))
+      if (units.get(unit)?.hasDefaults && !order.get(unit)?.has(name))
         add(name, unit, `default dependency of ${name}, which starts it`);
   }
   return order;
