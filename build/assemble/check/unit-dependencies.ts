@@ -118,6 +118,7 @@ function implicit(name: string, setting: Setting): Added {
 function ofService(setting: Setting): Added {
   const of = (key: string) => setting(`Service.${key}`);
   const isOnBus = of('Type') === 'dbus' || (of('Type') === '' && of('BusName') !== '');
+  const logs = ['Input', 'Output', 'Error'].every((stream) => of(`Standard${stream}`) === '');
   const writes = ['State', 'Cache', 'Logs'].some((kind) => of(`${kind}Directory`) !== '');
   const hasTmp = YES.test(of('PrivateTmp')) && !YES.test(of('DynamicUser'));
   return [
@@ -125,6 +126,7 @@ function ofService(setting: Setting): Added {
       .split(/\s+/)
       .flatMap((socket) => after('wants', socket)),
     ...(isOnBus ? after('requires', 'dbus.socket') : []),
+    ...(logs ? [['after', 'systemd-journald.socket'] as const] : []),
     ...(writes ? [['after', 'systemd-remount-fs.service'] as const] : []),
     ...(hasTmp && !NO.test(setting('Unit.DefaultDependencies'))
       ? [['after', 'systemd-tmpfiles-setup.service'] as const]

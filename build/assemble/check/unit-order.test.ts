@@ -60,6 +60,15 @@ const CASES: readonly (readonly [hasCycle: boolean, what: string, Listing])[] = 
     'the same with an empty Before= behind it',
     { ...KEY, ...SOCKET, [`${ETC}/key.service.d/x.conf`]: unit('Before=') },
   ],
+  [
+    true,
+    "an early service before the journal's socket",
+    {
+      ...started('a.service', service(EARLY, 'Before=systemd-journald.socket')),
+      ...started('systemd-journald.socket', unit(EARLY, '[Socket]', 'ListenStream=/run/x')),
+      [`${LIB}/systemd-journald.service`]: service(EARLY),
+    },
+  ],
   [false, 'two services in order', PAIR],
   [true, 'a drop-in against that order', { ...PAIR, [`${LIB}/b-c.service.d/x.conf`]: AFTER_A }],
   [
