@@ -1,6 +1,7 @@
 /** Why a mirror that answers cannot be used, and the command that gets past it. Pure, but for the command line. */
 import { OperatorError } from '../errors.ts';
-import { COMMAND, pasteable } from '../host.ts';
+import { commandAgain } from '../host/command-again.ts';
+import { pasteable } from '../host.ts';
 import { BASES } from './bases.ts';
 import type { AptSources } from './plan.ts';
 
@@ -16,7 +17,7 @@ export function releaseTrouble(
   apt: AptSources,
   said: string,
   now: Date,
-  words: readonly string[] = process.argv.slice(2),
+  words?: readonly string[],
 ): OperatorError | undefined {
   const clock = `this machine's clock shows ${now.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   const trouble = (code: string, message: string, fix: string) =>
@@ -65,11 +66,7 @@ export function releaseTrouble(
 }
 
 /** How to build without the mirror of this address: a clause that ends with the command or the setting. */
-export function wayPast(
-  apt: AptSources,
-  url: string,
-  words: readonly string[] = process.argv.slice(2),
-): string {
+export function wayPast(apt: AptSources, url: string, words?: readonly string[]): string {
   const base = baseOf(apt);
   if (base === undefined) return 'choose another mirror: --mirror URL, or base.mirror in the definition';
   if ([base.mirror, base.securityMirror].some((official) => url.startsWith(`${official}/`))) {
@@ -78,8 +75,7 @@ export function wayPast(
   if (url.includes(`/dists/${base.suite}-security/`)) {
     return `set base.security_mirror in the definition, such as ${base.securityMirror}`;
   }
-  const others = words.filter((word, at) => !/^--mirror(=|$)/.test(word) && words[at - 1] !== '--mirror');
-  const again = `${COMMAND} ${pasteable([...others, '--mirror', base.mirror])}`;
+  const again = commandAgain({ '--mirror': base.mirror }, words);
   return `choose another mirror (--mirror URL, or base.mirror in the definition): ${again}`;
 }
 
