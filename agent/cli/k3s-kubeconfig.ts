@@ -3,6 +3,7 @@ import { forHost, portableAccess } from '../workloads/k3s/access.ts';
 import { USER_DAYS } from '../workloads/k3s/grants.ts';
 import { placesIn } from '../workloads/k3s/membership.ts';
 import { type Context, type Options, orderAgent, printResult } from './context.ts';
+import { warnOfGit } from './out-of-git.ts';
 
 interface KubeconfigOptions extends Options {
   readonly server: string;
@@ -27,6 +28,7 @@ export async function k3sKubeconfig(context: Context, options: KubeconfigOptions
   const kubeconfig =
     user === undefined ? await ofAdmin(context, address) : await ofUser(context, address, user);
   printResult(context, options, { kubeconfig }, (it) => it.kubeconfig);
+  await warnOfGit(context);
 }
 
 async function ofAdmin(context: Context, address: string): Promise<string> {

@@ -5,6 +5,7 @@ import { fingerprint } from '../identity/keys.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { type Context, printResult } from './context.ts';
 import type { YesOptions } from './orders.ts';
+import { warnOfGit } from './out-of-git.ts';
 
 /**
  * Print the cluster key, for a seed. Read from the disk: it never crosses the socket.
@@ -19,6 +20,7 @@ export async function keyShow(context: Context, options: YesOptions): Promise<vo
   });
   const document = { key: key.toString('base64'), fingerprint: fingerprint(key) };
   printResult(context, options, document, (it) => it.key);
+  await warnOfGit(context);
 }
 
 /**

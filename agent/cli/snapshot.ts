@@ -4,6 +4,7 @@ import { fileStream, files } from '../host.ts';
 import type { SnapshotView } from '../orders/operations.ts';
 import { table } from '../terminal/table.ts';
 import { askAgent, type Context, type Options, orderAgent, printResult } from './context.ts';
+import { warnOfGit } from './out-of-git.ts';
 
 /** A large database takes minutes. */
 const LONG_MS = 300_000;
@@ -66,6 +67,7 @@ export async function saveFrom(
     ({ file, bytes }) => `saved ${data} to ${file} (${bytes} bytes)
 It contains ${secrets}. To restore it: ${restore}`,
   );
+  await warnOfGit(context, to);
 }
 
 export async function listFrom({ route, none }: Source, context: Context, options: Options): Promise<void> {

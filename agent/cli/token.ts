@@ -6,6 +6,7 @@ import { clock } from '../host.ts';
 import { QUORUM_MS } from '../orders/operations.ts';
 import { table } from '../terminal/table.ts';
 import { askAgent, type Context, type Options, orderAgent, printResult } from './context.ts';
+import { warnOfGit } from './out-of-git.ts';
 
 interface TokenOptions extends Options {
   readonly ttl: string;
@@ -36,6 +37,7 @@ export async function tokenCreate(context: Context, options: TokenOptions): Prom
 It admits ${it.uses === 1 ? 'one machine' : `${it.uses} machines`} until ${it.expires}. It is not shown again.
 Store it as clusteros/cluster.token on a seed, instead of the cluster key.`,
   );
+  await warnOfGit(context);
 }
 
 /** Seconds of `--ttl`. */

@@ -10,6 +10,7 @@ import { fileSystemName, MODELESS_FIX } from '../file-systems.ts';
 import { COMMAND, files, pasteable, places } from '../host.ts';
 import { assertMayFill, assertMayWrite, writeOutput } from '../may-write.ts';
 import type { Register } from './context.ts';
+import { IGNORE_HEADING, keepOutOfGit } from './out-of-git.ts';
 import { SCHEMA_FILE } from './schema.ts';
 import { KEY_NAME, seedInput } from './seed.ts';
 
@@ -38,6 +39,10 @@ export const registerInit: Register = (program, context) => {
       const result = await initialise(path.resolve(dir), force === true, context.signal);
       if (result.seedMissing !== undefined)
         context.note(`clusteros: no seed was written: ${result.seedMissing}`);
+      // A file that git tracks already, or that a later rule takes back in, is not ignored.
+      const [key, seed] = [path.join(result.folder, KEY_NAME), path.join(result.folder, SEED_NAME)];
+      await keepOutOfGit(key, 'the cluster key', context.note);
+      if (result.written.includes(seed)) await keepOutOfGit(seed, 'the seed', context.note);
       context.answer(result, () => resultAsText(result, dir));
     });
 };
@@ -177,7 +182,7 @@ export function ignoreLines(present: Buffer, file: string): string {
   const missing = IGNORED.filter((name) => !lines.has(name));
   if (missing.length === 0) return '';
   const separator = text === '' || text.endsWith('\n') ? '' : '\n';
-  return `${separator}# Secrets of the cluster: they travel in the seed, never in a repository.\n${missing.join('\n')}\n`;
+  return `${separator}${IGNORE_HEADING}\n${missing.join('\n')}\n`;
 }
 
 /** A cluster's name from its folder's. */

@@ -3,6 +3,7 @@ import { COMMAND, pasteable } from '../host.ts';
 import { keyName, publicKeyText } from '../trust/minisign.ts';
 import { createSignKey } from '../trust/sign-key.ts';
 import type { Register } from './context.ts';
+import { keepOutOfGit } from './out-of-git.ts';
 
 const SIGN_KEY_NAME = 'clusteros-sign.key';
 
@@ -24,6 +25,7 @@ Example:
     )
     .action(async (file: string = SIGN_KEY_NAME) => {
       const made = await createSignKey(path.resolve(file));
+      await keepOutOfGit(made.file, 'the signing key', context.note);
       const id = keyName(made.key.id);
       const [, line = ''] = publicKeyText(made.key).split('\n');
       context.answer({ file: made.file, public: made.public, id, publicKey: line }, () =>

@@ -12,6 +12,7 @@ import { fileSystemName } from '../file-systems.ts';
 import { COMMAND, pasteable, places, SUDO_COMMAND } from '../host.ts';
 import { assertMayWrite, outputFile } from '../may-write.ts';
 import type { Context, Register } from './context.ts';
+import { keepOutOfGit } from './out-of-git.ts';
 
 interface SeedFlags {
   readonly format: SeedFormat;
@@ -74,6 +75,8 @@ async function seed(context: Context, flags: SeedFlags): Promise<void> {
   await assertMayWrite(output, { ...SEED_INTENT, force: flags.force === true });
   await writeVolume(seedFiles(input), flags.format, output, context.signal);
   await warnOfModes(context, output, input);
+  if (input.clusterKey ?? input.joinToken) await keepOutOfGit(output, 'the seed', context.note);
+  if (flags.token !== undefined) await keepOutOfGit(flags.token, 'the token', context.note);
   if (input.authorizedKeys.length === 0) {
     context.note('clusteros: this seed has no SSH key, so nobody can log in; add one with --ssh-key');
   }
