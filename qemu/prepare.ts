@@ -36,6 +36,9 @@ async function imageFormat(image: string): Promise<'qcow2' | 'raw'> {
   }
 }
 
+/** In the folder of a machine. */
+export const FIRMWARE_VARS = 'firmware-vars.fd';
+
 /**
  * The flash chips for a machine: the firmware of the host, and a copy of its variables in `folder`.
  * An existing copy is kept: it is the machine's.
@@ -55,7 +58,7 @@ export async function prepareFlash(kind: FirmwareKind, folder: string): Promise<
       fix: `run: ${COMMAND} doctor --fix (the package is ovmf)`,
     });
   }
-  const vars = path.join(folder, 'firmware-vars.fd');
+  const vars = path.join(folder, FIRMWARE_VARS);
   if (!(await files.exists(vars))) await files.writeAtomic(vars, await files.readBytes(chosen.varsTemplate));
   return { code: chosen.code, vars, smm: chosen.smm };
 }

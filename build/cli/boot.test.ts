@@ -66,7 +66,16 @@ test('Ctrl-C during a boot stops every machine and removes all files', { skip },
   assert.deepEqual(await remains(), before);
   // What was to be kept is: disks, seed, keys, the last for the owner only.
   const kept = await files.listFolder(keep);
-  assert.deepEqual(kept, ['cluster.key', 'n1', 'n2', 'seed.iso', 'ssh-key', 'ssh-key.pub']);
+  assert.deepEqual(kept, [
+    '.gitignore',
+    'boot.json',
+    'cluster.key',
+    'n1',
+    'n2',
+    'seed.iso',
+    'ssh-key',
+    'ssh-key.pub',
+  ]);
   for (const name of ['cluster.key', 'seed.iso', 'ssh-key', '.']) {
     assert.equal(((await files.statOrUndefined(path.join(keep, name)))?.mode ?? 0) & 0o077, 0, name);
   }

@@ -26,8 +26,11 @@ import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { COMMAND, clock, files, pasteable, thisMachine, tryRun } from '../host.ts';
 import { assertMayFill } from '../may-write.ts';
+import { newestImage, noImage, withWayOn } from './boot-hints.ts';
+import { readKept, resume } from './boot-kept.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
+import { ignoreAllIn } from './out-of-git.ts';
 import { assertSeed, keyFile, wholeNumber } from './seed.ts';
 
 interface BootFlags {
@@ -82,19 +85,25 @@ Examples:
 async function boot(context: Context, flags: BootFlags): Promise<void> {
   context.stopWithin(POWERDOWN_LIMIT_MS + 30_000);
   const definition = await loadDefinition(context.globals().definition);
-  const image = flags.image ? path.resolve(flags.image) : await newestImage();
+  const kept = flags.keep ? await readKept(await checkedKeep(flags.keep)) : undefined;
+  const asked = flags.image ? path.resolve(flags.image) : await newestImage();
+  const image = kept?.image ?? asked;
+  if (image === undefined) throw noImage(context);
   const { accel, reason } = await chooseAccelerator(context.signal);
   const work = flags.keep
     ? path.resolve(flags.keep)
     : await files.makeWorkFolder(thisMachine.tmpdir(), 'clusteros-boot');
   let fleet: Fleet | undefined;
   try {
-    if (flags.keep) await assertMayKeep(work);
     await files.makeFolder(work, 0o700);
+    await ignoreAllIn(work);
     const keys = await makeShellKeys(work);
     const seed = path.join(work, 'seed.iso');
     const input = await throwAwaySeed(definition, flags.nodes, keys, work);
     await writeVolume(seedFiles(input), 'iso', seed, context.signal);
+    const wish = { ...flags, image: asked, seed: input, follows: definition.seed.user_data === 'always' };
+    const { user, notes } = flags.keep ? await resume(work, kept, wish) : { user: input.user, notes: [] };
+    for (const line of notes) context.note(line);
     context.note(`${image}, ${flags.firmware}, ${reason}`);
     const { firmware, memory: memoryMiB, cpus, nodes } = flags;
     fleet = await createFleet({
@@ -108,7 +117,7 @@ async function boot(context: Context, flags: BootFlags): Promise<void> {
       folder: work,
       isolated: false,
     });
-    await use(context, flags, fleet, keys, definition.seed.user);
+    await use(context, flags, fleet, keys, user);
   } finally {
     const running = fleet?.machines.some((machine) => machine.running);
     if (running) context.note('shutting down');
@@ -118,10 +127,11 @@ async function boot(context: Context, flags: BootFlags): Promise<void> {
 }
 
 /** Disks, keys and a seed go there, under common names. @throws OperatorError `output.exists` */
-async function assertMayKeep(folder: string): Promise<void> {
+async function checkedKeep(named: string): Promise<string> {
+  const folder = path.resolve(named);
   await assertMayFill(folder, { what: 'what boot keeps' });
-  const names = await files.listFolder(folder);
-  if (names.length === 0 || names.includes(SHELL_KEY)) return;
+  const names = (await files.listFolder(folder)).filter((name) => name !== '.gitignore');
+  if (names.length === 0 || names.includes(SHELL_KEY)) return folder;
   throw new OperatorError({
     code: 'output.exists',
     message: `${folder} holds files that boot did not create, such as ${names[0]}`,
@@ -181,6 +191,8 @@ async function reportBoot(context: Context, machine: Machine, started: number): 
   });
   try {
     await waitUntilBooted(machine, { signal: context.signal, onState: (state) => say(`system is ${state}`) });
+  } catch (error) {
+    throw withWayOn(error, machine.spec.memoryMiB);
   } finally {
     unlisten();
   }
@@ -225,10 +237,10 @@ async function throwAwaySeed(
 
 async function trialKey(definition: Definition, work: string): Promise<string> {
   const own = keyFile(definition, true);
-  if (await files.exists(own)) return readClusterKey(own);
   const kept = path.join(work, 'cluster.key');
-  if (!(await files.exists(kept)))
-    await files.writeAtomic(kept, `${randomBytes(32).toString('base64')}\n`, 0o600);
+  if (await files.exists(kept)) return readClusterKey(kept);
+  if (await files.exists(own)) return readClusterKey(own);
+  await files.writeAtomic(kept, `${randomBytes(32).toString('base64')}\n`, 0o600);
   return readClusterKey(kept);
 }
 
@@ -245,25 +257,4 @@ async function ownPublicKeys(): Promise<string[]> {
     ),
   );
   return found.flatMap(({ keys }) => keys);
-}
-
-async function newestImage(): Promise<string> {
-  const found: { file: string; time: number }[] = [];
-  for (const folder of await files.listFolder(OUTPUT_FOLDER)) {
-    const inside = path.resolve(OUTPUT_FOLDER, folder);
-    if (!(await files.statOrUndefined(inside))?.isDirectory()) continue;
-    for (const name of await files.listFolder(inside)) {
-      const file = path.join(inside, name);
-      const status = name.endsWith('.qcow2') ? await files.statOrUndefined(file) : undefined;
-      if (status) found.push({ file, time: status.mtimeMs });
-    }
-  }
-  const newest = found.sort((one, other) => other.time - one.time)[0];
-  if (newest) return newest.file;
-  throw new OperatorError({
-    code: 'image.missing',
-    exit: 'missing',
-    message: `there is no image in ${path.resolve(OUTPUT_FOLDER)}`,
-    fix: `build one: ${COMMAND} image; or name one with --image`,
-  });
 }
