@@ -1,29 +1,25 @@
 import * as path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { loadDefinition } from '../definition/load.ts';
-import { bringUp, listNodes, waitUntilWhole } from '../docker/cluster.ts';
+import { bringUp, listNodes, recreate, waitUntilWhole } from '../docker/cluster.ts';
 import { COMPOSE_NEEDED, composeText } from '../docker/compose.ts';
 import { findEngine } from '../docker/engine.ts';
-import { findImage, OWN_TAG } from '../docker/image.ts';
+import { inspectNodes, keptWords, lacks } from '../docker/existing.ts';
+import { findImage, idOf, newestArchive, OWN_TAG } from '../docker/image.ts';
 import { assertRunsPods } from '../docker/pods.ts';
-import { addressOf, DEFAULT_SUBNET, MOST_NODES, type QuickCluster } from '../docker/spec.ts';
-import { prepareSeed, seedFolderOf, stateFolderOf } from '../docker/state.ts';
-import { assertSubnetApart } from '../docker/subnet.ts';
+import { addressOf, clusterCommand, DEFAULT_SUBNET, MOST_NODES } from '../docker/spec.ts';
+import { stateFolderOf } from '../docker/state.ts';
+import { commandAgain, commandFor } from '../host/command-again.ts';
 import { COMMAND, clock, files, pasteable, thisMachine } from '../host.ts';
 import { assertMayWrite, isMarked, marked, outputFile, writeOutput } from '../may-write.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import { named } from './cluster-name.ts';
+import { type ClusterFlags, clusterToCompose, clusterToStart } from './cluster-plan.ts';
 import type { Context } from './context.ts';
+import { ignoreAllIn, keepOutOfGit } from './out-of-git.ts';
 import { wholeNumber } from './seed.ts';
 
-interface UpFlags {
-  readonly name: string;
-  readonly nodes: number;
-  readonly image?: string;
-  readonly key?: string;
-  readonly subnet: string;
-  readonly k3s?: true;
-  readonly env?: Readonly<Record<string, string>>;
+interface UpFlags extends ClusterFlags {
+  readonly recreate?: true;
   readonly limit: number;
   /** False for --no-wait. */
   readonly wait: boolean;
@@ -38,11 +34,16 @@ export function addClusterUp(family: Command, context: Context): void {
   withUpOptions(family.command('up'))
     .description('start the nodes and wait until they form one cluster')
     .option('--limit <seconds>', 'how long to wait for the cluster', wholeNumber, 300)
+    .option(
+      '--recreate',
+      'replace containers that lack the image, --k3s or an --env; the nodes keep their data',
+    )
     .option('--no-wait', 'return as soon as the containers run')
     .addHelpText(
       'after',
       `
 Run it again to start stopped nodes and add missing ones, such as --nodes 7 after --nodes 5.
+Existing nodes keep their image and flags, unless --recreate is given.
 
 Examples:
   ${COMMAND} cluster up
@@ -51,7 +52,9 @@ Examples:
   ${COMMAND} cluster up --name other --subnet 10.91.0.0/16 --env CLUSTEROS_LOG_LEVEL=debug
 `,
     )
-    .action((flags: UpFlags) => up(context, flags));
+    .action((flags: UpFlags, command: Command) =>
+      up(context, flags, command.getOptionValueSource('nodes') === 'cli'),
+    );
   withUpOptions(family.command('compose'))
     .description('write the same cluster as a Docker Compose file, with its seed')
     .option('--output <file>', 'the output file', 'compose.yaml')
@@ -72,25 +75,29 @@ function withUpOptions(command: Command): Command {
     .option('--env <name=value>', 'environment variable for every node; repeatable', variable);
 }
 
-async function up(context: Context, flags: UpFlags): Promise<void> {
+async function up(context: Context, flags: UpFlags, hasCount: boolean): Promise<void> {
   checkFlags(flags);
   const start = clock.monotonicMs();
+  const { definition } = context.globals();
   const engine = await findEngine(thisMachine.environment(), context.signal);
-  const image = await findImage(engine, {
-    named: flags.image,
-    output: path.resolve(OUTPUT_FOLDER),
-    say: context.note,
-  });
-  if (flags.k3s) await assertRunsPods(engine, image);
-  // Its containers may have been removed by hand, and the next ones may be of another number.
-  const begun = (await listNodes(engine, flags.name)).length > 0;
-  const cluster = await prepared(context, flags, image, begun);
+  const output = path.resolve(OUTPUT_FOLDER);
+  const image = await findImage(engine, { named: flags.image, output, say: context.note, definition });
+  if (flags.k3s) await assertRunsPods(engine, image, definition);
+  const made = await inspectNodes(engine, await listNodes(engine, flags.name));
+  const cluster = await clusterToStart(context, engine, { ...flags, image, hasCount }, made);
+  const wish = { ...cluster, imageId: made.length === 0 ? '' : await idOf(engine, image) };
+  const stale = made.filter((node) => lacks(node, wish).length > 0);
+  const notApplied = flags.recreate ? [] : keptWords(stale, wish);
+  for (const line of notApplied) context.note(line);
+  if (notApplied.length > 0) {
+    context.note(`to replace their containers and keep their data: ${commandAgain({ '--recreate': true })}`);
+  }
+  if (flags.recreate) await recreate(engine, cluster, stale, context.note);
   await bringUp(engine, cluster, context.note);
-  await files.writeAtomic(
-    path.join(stateFolderOf(cluster.name), 'compose.yaml'),
-    composeText(cluster),
-    0o600,
-  );
+  const folder = stateFolderOf(cluster.name);
+  await files.makeFolder(folder, 0o700);
+  await ignoreAllIn(folder);
+  await files.writeAtomic(path.join(folder, 'compose.yaml'), composeText(cluster), 0o600);
   if (flags.wait) {
     let last = '';
     await waitUntilWhole(engine, cluster, {
@@ -104,12 +111,12 @@ async function up(context: Context, flags: UpFlags): Promise<void> {
   }
   const nodes = await listNodes(engine, cluster.name);
   const seconds = Number(((clock.monotonicMs() - start) / 1000).toFixed(1));
-  context.answer({ cluster: cluster.name, image, seconds, whole: flags.wait, nodes }, () =>
+  context.answer({ cluster: cluster.name, image, seconds, whole: flags.wait, nodes, notApplied }, () =>
     [
       ...nodes.map(({ name, address, container }) => `${name.padEnd(8)} ${address.padEnd(12)} ${container}`),
       '',
       `${flags.wait ? 'The cluster is ready' : 'Started'} after ${seconds} s.`,
-      `next     ${COMMAND} cluster status; ${COMMAND} cluster shell`,
+      `next     ${clusterCommand(cluster.name, 'status')}; ${clusterCommand(cluster.name, 'shell')}`,
     ].join('\n'),
   );
 }
@@ -119,12 +126,24 @@ async function compose(context: Context, flags: UpFlags & ComposeFlags): Promise
   const intent = { what: 'the compose file', ours: isMarked, force: flags.force === true };
   const file = outputFile(flags.output, intent.what);
   await assertMayWrite(file, intent);
-  const cluster = await prepared(context, flags, flags.image ?? OWN_TAG, true);
-  await writeOutput(file, marked(composeText(cluster)), intent);
+  if (flags.image !== undefined && (await files.statOrUndefined(flags.image))?.isFile()) {
+    const load = pasteable(['docker', 'load', '--input', flags.image]);
+    context.note(`${flags.image} is a file, but Compose needs a tag; pass the one that this prints: ${load}`);
+  }
+  const cluster = await clusterToCompose(context, { ...flags, image: flags.image ?? OWN_TAG });
+  await ignoreAllIn(stateFolderOf(cluster.name));
+  const isSecret = Object.keys(cluster.environment).some((name) => /(KEY|TOKEN)$/.test(name));
+  await writeOutput(file, marked(composeText(cluster)), { ...intent, mode: isSecret ? 0o600 : 0o644 });
+  if (isSecret) await keepOutOfGit(file, intent.what, context.note);
+  const archive = await newestArchive(OUTPUT_FOLDER);
+  const load =
+    archive === undefined
+      ? `${commandFor(context.globals().definition, 'image', '--target', 'docker')}, docker load of its file`
+      : pasteable(['docker', 'load', '--input', archive]);
   context.answer({ file, seed: cluster.seed, image: cluster.image }, () =>
     [
       `wrote ${path.relative(process.cwd(), file)}; the cluster key is in ${cluster.seed}`,
-      `next     docker load --input dist/...-docker.tar; ${pasteable(['docker', 'compose', '--file', path.relative(process.cwd(), file), 'up', '--detach'])}`,
+      `next     ${flags.image === undefined ? `${load}; ` : ''}${pasteable(['docker', 'compose', '--file', path.relative(process.cwd(), file), 'up', '--detach'])}`,
       `needs    ${COMPOSE_NEEDED}`,
     ].join('\n'),
   );
@@ -133,39 +152,6 @@ async function compose(context: Context, flags: UpFlags & ComposeFlags): Promise
 /** Before any request to the engine. @throws OperatorError `flag.invalid` */
 function checkFlags(flags: UpFlags): void {
   addressOf(flags.subnet, 1);
-}
-
-/** The cluster of the flags, with its seed laid out. */
-async function prepared(
-  context: Context,
-  flags: UpFlags,
-  image: string,
-  begun: boolean,
-): Promise<QuickCluster> {
-  const definition = await loadDefinition(context.globals().definition);
-  assertSubnetApart(
-    flags.subnet,
-    flags.env?.CLUSTEROS_MESH_RANGE || definition.node.mesh.range,
-    flags.k3s === true,
-  );
-  const folder = stateFolderOf(flags.name);
-  const { fresh } = await prepareSeed(folder, {
-    clusterName: definition.name,
-    nodes: flags.nodes,
-    keyFile: flags.key === undefined ? undefined : path.resolve(flags.key),
-    begun,
-  });
-  if (!fresh && flags.key !== undefined)
-    context.note(`ignoring ${flags.key}: the cluster already has a key (cluster clean removes it)`);
-  return {
-    name: flags.name,
-    image,
-    nodes: flags.nodes,
-    subnet: flags.subnet,
-    seed: seedFolderOf(folder),
-    runsPods: flags.k3s === true,
-    environment: flags.env ?? {},
-  };
 }
 
 function nodeCount(text: string): number {

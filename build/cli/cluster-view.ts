@@ -1,4 +1,5 @@
 /** The quick cluster as text. Pure. */
+import { printable } from '../../agent/terminal/table.ts';
 import type { AgentStatus } from '../docker/agents.ts';
 import type { RunningNode } from '../docker/cluster.ts';
 import { table } from './table.ts';
@@ -19,7 +20,21 @@ export function statusAsText(
     `quick cluster ${name}: ${running} of ${nodes.length} nodes run`,
     '',
     ...table([['NODE', 'ADDRESS', ...AGENT_HEADS], ...rows]),
+    ...[...agents].flatMap(([node, agent]) =>
+      typeof agent === 'string' ? [] : troublesOf(agent).map((line) => printable(`${node}: ${line}`)),
+    ),
   ].join('\n');
+}
+
+/** What no column shows. */
+function troublesOf({ conditions = [], workloads = [], refusals = [] }: AgentStatus): string[] {
+  return [
+    ...conditions.map(({ summary }) => summary),
+    ...workloads
+      .filter(({ state }) => state === 'failed')
+      .map(({ name, reason = 'no reason given' }) => `${name} failed: ${reason}`),
+    ...refusals.map(({ address, reason }) => `refused ${address}: ${reason}`),
+  ];
 }
 
 export const AGENT_HEADS = ['MESH', 'STATE', 'PLACE', 'LEADER', 'MEMBERS'] as const;
@@ -31,7 +46,9 @@ export function agentCells({ consensus, members, mesh, state }: AgentStatus): re
     mesh?.address ?? '-',
     state,
     consensus?.place ?? '-',
-    consensus?.leader ?? 'no leader known',
+    consensus?.leader === undefined
+      ? 'no leader known'
+      : `${consensus.leader}${consensus.quorum ? '' : ', NO QUORUM'}`,
     `${alive} of ${members.length} alive`,
   ];
 }

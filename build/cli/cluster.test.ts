@@ -79,3 +79,18 @@ test('the status has one line per node, with the reason if a node does not answe
     'node2  10.90.0.10  -          exited  the container is exited',
   ]);
 });
+
+test('the status shows a lost quorum, conditions and failed workloads', () => {
+  const agent: AgentStatus = {
+    state: 'waiting',
+    consensus: { place: 'voter', quorum: false, leader: 'node2', voters: [] },
+    members: [],
+    conditions: [{ state: 'waiting', summary: 'no quorum' }],
+    workloads: [{ name: 'slurmd', state: 'failed', reason: 'it exited' }],
+  };
+  const node = { image: 'x', address: '10.90.0.10', name: 'node1', container: 'c-node1', state: 'running' };
+  assert.match(
+    statusAsText('c', [node], new Map([['node1', agent]])),
+    /node2, NO QUORUM.*\nnode1: no quorum\nnode1: slurmd failed: it exited$/,
+  );
+});

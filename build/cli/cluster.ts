@@ -2,7 +2,8 @@ import type { Command } from 'commander';
 import { STOP_SECONDS } from '../../image-layers/roles.ts';
 import { askAll, chooseNode, listNodes, noCluster, removeCluster } from '../docker/cluster.ts';
 import { type Engine, findEngine } from '../docker/engine.ts';
-import { stateFolderOf } from '../docker/state.ts';
+import { inspectNodes } from '../docker/existing.ts';
+import { seedFolderOf, stateFolderOf } from '../docker/state.ts';
 import { COMMAND, files, thisMachine } from '../host.ts';
 import { named } from './cluster-name.ts';
 import { addClusterTest } from './cluster-test.ts';
@@ -135,8 +136,12 @@ function addEnds(family: Command, context: Context): void {
     .description('remove the nodes, their state, their network and their key')
     .action(async ({ name }: NameFlag) => {
       const engine = await findEngine(thisMachine.environment(), context.signal, 'allowed');
+      const [first] = await inspectNodes(engine, await listNodes(engine, name));
       const removed = await removeCluster(engine, name);
       await files.remove(stateFolderOf(name));
+      if (first?.seed !== undefined && first.seed !== seedFolderOf(stateFolderOf(name))) {
+        context.note(`the key stays in ${first.seed}: that is not in your state folder`);
+      }
       context.answer({ cluster: name, removed }, () =>
         removed.length === 0
           ? `nothing to remove: there is no quick cluster ${name}`

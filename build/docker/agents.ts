@@ -10,7 +10,14 @@ const statusSchema = z.looseObject({
   name: z.string().optional(),
   id: z.string().optional(),
   conditions: z
-    .array(z.looseObject({ state: z.string(), summary: z.string(), evidence: z.string().optional() }))
+    .array(
+      z.looseObject({
+        code: z.string().optional(),
+        state: z.string(),
+        summary: z.string(),
+        evidence: z.string().optional(),
+      }),
+    )
     .optional(),
   cluster: z.looseObject({ uuid: z.string().optional(), keyFingerprint: z.string().optional() }).optional(),
   mesh: z.looseObject({ ready: z.boolean(), address: z.string().optional() }).optional(),

@@ -1,10 +1,12 @@
 /** The quick cluster as the engine has it: found by labels, brought up, taken away. */
 import { OperatorError } from '../errors.ts';
-import { COMMAND, clock } from '../host.ts';
-import { type AgentStatus, agentStatus, areApart, lacking, lackingPods } from './agents.ts';
+import { clock } from '../host.ts';
+import { type AgentStatus, agentStatus, lacking, lackingPods } from './agents.ts';
 import { networkArgv, nodeCommands } from './argv.ts';
 import type { Engine } from './engine.ts';
-import { containerName, LABELS, networkOf, nodesOf, type QuickCluster } from './spec.ts';
+import { type Made, withKept } from './existing.ts';
+import { adviceFor, differentKeys } from './not-whole.ts';
+import { clusterCommand, containerName, LABELS, networkOf, nodesOf, type QuickCluster } from './spec.ts';
 
 export interface RunningNode {
   readonly name: string;
@@ -64,7 +66,7 @@ export function noCluster(cluster: string): OperatorError {
     code: 'docker.no-cluster',
     exit: 'missing',
     message: `there is no quick cluster ${cluster} under this Docker engine`,
-    fix: `start one: ${COMMAND} cluster up`,
+    fix: `start one: ${clusterCommand(cluster, 'up')}`,
   });
 }
 
@@ -92,7 +94,7 @@ export async function bringUp(
       const known = present.get(node.name);
       if (known?.state === 'running') continue;
       if (known !== undefined) {
-        await engine.run(['start', known.container]);
+        await engine.run([known.state === 'paused' ? 'unpause' : 'start', known.container]);
         say(`${node.name}: started again`);
         continue;
       }
@@ -108,12 +110,26 @@ export async function bringUp(
   }
 }
 
+/** Give nodes new containers, one after the other. Their volumes stay, and so they are the nodes that they were. */
+export async function recreate(
+  engine: Engine,
+  cluster: QuickCluster,
+  nodes: readonly Made[],
+  say: (line: string) => void,
+): Promise<void> {
+  for (const made of nodes) {
+    const own = withKept(cluster, made);
+    const node = nodesOf(own).find(({ name }) => name === made.name);
+    if (node === undefined) continue;
+    await engine.run(['stop', made.container]);
+    await engine.run(['rm', made.container]);
+    for (const argv of nodeCommands(own, node)) await engine.run(argv);
+    say(`${node.name}: started in a new container`);
+  }
+}
+
 /** What is taken away after a Ctrl-C must not be stopped by it. */
 const NOT_STOPPED = { signal: undefined } as const;
-
-const LOOK_AT_THEM = `they keep trying; see: ${COMMAND} cluster status; ${COMMAND} cluster logs`;
-const HEAR_EACH_OTHER =
-  "the nodes cannot reach each other: the host's firewall drops traffic between containers (sudo iptables -S FORWARD); allow it, or restart the Docker engine, which restores its rules";
 
 export interface WaitOptions {
   readonly limitMs: number;
@@ -135,19 +151,21 @@ export async function waitUntilWhole(
   for (;;) {
     const nodes = await listNodes(engine, cluster.name);
     const ended = nodes.find(({ state }) => state === 'exited' || state === 'dead');
-    if (ended !== undefined) throw await nodeEnded(engine, ended);
+    if (ended !== undefined) throw await nodeEnded(engine, cluster.name, ended);
     const agents = await askAll(engine, nodes);
-    const unformed = lacking(agents);
+    const lack = lacking(agents);
+    const unformed = lack && (differentKeys(agents) ?? lack);
     const state = unformed ?? (cluster.runsPods ? lackingPods(agents) : undefined);
     if (state === undefined) return;
     onState(state);
     if (clock.monotonicMs() > deadline) {
+      const { fix, evidence } = await adviceFor(engine, { name: cluster.name, limitMs }, nodes, agents);
       throw new OperatorError({
         code: 'docker.not-ready',
         exit: 'boot',
         message: `${unformed === undefined ? 'Kubernetes is not ready on all nodes' : 'the nodes did not form one cluster'} within ${Math.round(limitMs / 1000)} s`,
-        evidence: state,
-        fix: areApart(agents) ? HEAR_EACH_OTHER : LOOK_AT_THEM,
+        evidence: [state, ...evidence].join('\n'),
+        fix,
       });
     }
     await clock.pause(1000, signal);
@@ -169,14 +187,21 @@ export async function askAll(
   return answers;
 }
 
-async function nodeEnded(engine: Engine, { name, container }: RunningNode): Promise<OperatorError> {
+async function nodeEnded(
+  engine: Engine,
+  cluster: string,
+  { name, container }: RunningNode,
+): Promise<OperatorError> {
   const { stdout, stderr } = await engine.try(['logs', '--tail', '20', container]);
+  const format =
+    '{{if .State.OOMKilled}}ran out of memory{{else}}has exited with code {{.State.ExitCode}}{{end}}';
+  const how = (await engine.try(['inspect', '--format', format, container])).stdout.trim() || 'has exited';
   return new OperatorError({
     code: 'docker.node-ended',
     exit: 'boot',
-    message: `the container of ${name} has exited`,
+    message: `the container of ${name} ${how}`,
     evidence: `${stdout}${stderr}`.trim() || 'its console is empty',
-    fix: `see the reason above, or run: docker inspect ${container}`,
+    fix: `see its whole console: ${clusterCommand(cluster, 'logs', name)}`,
   });
 }
 

@@ -3,7 +3,8 @@ import * as path from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { TARGET_RECIPES } from '../assemble/targets.ts';
 import { OperatorError } from '../errors.ts';
-import { COMMAND, files } from '../host.ts';
+import { commandFor } from '../host/command-again.ts';
+import { files } from '../host.ts';
 import type { Engine } from './engine.ts';
 
 /** What `image --target docker` is called after docker load. */
@@ -12,33 +13,38 @@ export const OWN_TAG = `clusteros:${manifest.version}`;
 /** A whole system is read, unpacked and written again. */
 const LOAD_LIMIT_MS = 10 * 60_000;
 
+interface Search {
+  /** A docker-archive tar, or a tag that the engine has. */
+  readonly named: string | undefined;
+  /** The folder that artifacts appear in. */
+  readonly output: string;
+  readonly say: (line: string) => void;
+  /** As it was named, for the hint. */
+  readonly definition?: string | undefined;
+}
+
 /**
- * @param named a docker-archive tar, or a tag that the engine has
- * @param output the folder that artifacts appear in
  * @returns a name by which the engine knows the image
  * @throws OperatorError `docker.no-image`
  */
-export async function findImage(
-  engine: Engine,
-  { named, output, say }: { named: string | undefined; output: string; say: (line: string) => void },
-): Promise<string> {
+export async function findImage(engine: Engine, { named, output, say, definition }: Search): Promise<string> {
   if (named === undefined) {
     const built = await newestArchive(output);
     if (built !== undefined) return await load(engine, built, say);
     if (await has(engine, OWN_TAG)) return OWN_TAG;
-    throw noImage(`there is no image in ${output}, and the engine has no ${OWN_TAG}`);
+    throw noImage(`there is no image in ${output}, and the engine has no ${OWN_TAG}`, definition);
   }
   if ((await files.statOrUndefined(named))?.isFile()) return await load(engine, path.resolve(named), say);
   if (await has(engine, named)) return named;
-  throw noImage(`${named} is neither a file nor an image that the engine has`);
+  throw noImage(`${named} is neither a file nor an image that the engine has`, definition);
 }
 
-function noImage(message: string): OperatorError {
+function noImage(message: string, definition?: string): OperatorError {
   return new OperatorError({
     code: 'docker.no-image',
     exit: 'missing',
     message,
-    fix: `build one: ${COMMAND} image --target docker`,
+    fix: `build one: ${commandFor(definition, 'image', '--target', 'docker')}`,
   });
 }
 
@@ -52,10 +58,15 @@ async function load(engine: Engine, file: string, say: (line: string) => void): 
   const tag = /^Loaded image(?: ID)?: (\S+)$/m.exec(stdout)?.[1];
   if (tag === undefined) throw noImage(`docker load found no image in ${file}`);
   // By what it is, not by a tag that a later image may take.
-  return (await engine.run(['image', 'inspect', '--format', '{{.Id}}', tag])).stdout.trim();
+  return await idOf(engine, tag);
 }
 
-async function newestArchive(output: string): Promise<string | undefined> {
+/** What an image is: a tag goes to the next image that is built. */
+export async function idOf(engine: Engine, image: string): Promise<string> {
+  return (await engine.run(['image', 'inspect', '--format', '{{.Id}}', image])).stdout.trim();
+}
+
+export async function newestArchive(output: string): Promise<string | undefined> {
   const { suffix, extension } = TARGET_RECIPES.docker;
   let newest: { file: string; time: number } | undefined;
   for (const name of await files.listFolder(output)) {

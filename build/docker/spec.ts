@@ -3,6 +3,7 @@ import * as path from 'node:path';
 import { AGENT_STATE, KEPT_FOLDERS } from '../../image-layers/state.ts';
 import { formatIPv4, parseNetwork, sizeOf } from '../../settings/ipv4.ts';
 import { OperatorError } from '../errors.ts';
+import { COMMAND } from '../host.ts';
 
 export interface QuickCluster {
   /** The first part of every name. */
@@ -94,6 +95,13 @@ export function volumesOf({ volume }: Pick<NodeSpec, 'volume'>): { name: string;
     name: place === AGENT_STATE ? volume : `${volume}.${path.basename(place)}`,
     place,
   }));
+}
+
+/** A command for this cluster, ready to paste. */
+export function clusterCommand(name: string, command: string, ...nodes: readonly string[]): string {
+  return [COMMAND, 'cluster', command, ...(name === DEFAULT_NAME ? [] : ['--name', name]), ...nodes].join(
+    ' ',
+  );
 }
 
 export function networkOf({ name }: Pick<QuickCluster, 'name'>): string {

@@ -1,9 +1,12 @@
 /** Files of a quick cluster on this machine: its seed, which carries the key, and its compose file. */
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
+import { parse } from 'yaml';
 import { readClusterKey } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
+import { AGENT_STATE } from '../../image-layers/state.ts';
 import { files, thisMachine } from '../host.ts';
+import type { Engine } from './engine.ts';
 
 /** Private, and the same from every folder that commands are given in. */
 export function stateFolderOf(
@@ -18,6 +21,26 @@ export function stateFolderOf(
 
 export function seedFolderOf(folder: string): string {
   return path.join(folder, 'seed');
+}
+
+function keyFileIn(folder: string): string {
+  return path.join(seedFolderOf(folder), 'clusteros', 'cluster.key');
+}
+
+/** What a seed that was laid out gives its nodes. */
+export async function readSeed(folder: string): Promise<{ key: string; name?: string; expect?: number }> {
+  const settings = parse(await files.readText(path.join(seedFolderOf(folder), 'clusteros', 'node.yaml')));
+  const key = await readClusterKey(keyFileIn(folder));
+  return { key, name: settings?.cluster?.name, expect: settings?.consensus?.expect };
+}
+
+/** Where the seed has lost its key, copy the one that a node holds. @returns whether it did */
+export async function recoverKey(engine: Engine, folder: string, container: string): Promise<boolean> {
+  const file = keyFileIn(folder);
+  if (await files.exists(file)) return false;
+  await files.makeFolder(folder, 0o700);
+  await files.makeFolder(path.dirname(file));
+  return (await engine.try(['cp', `${container}:${AGENT_STATE}/cluster.key`, file])).exitCode === 0;
 }
 
 interface SeedWish {
@@ -39,7 +62,7 @@ export async function prepareSeed(
   { clusterName, nodes, keyFile, begun }: SeedWish,
 ): Promise<{ readonly fresh: boolean }> {
   const seed = seedFolderOf(folder);
-  const keyInSeed = path.join(seed, 'clusteros', 'cluster.key');
+  const keyInSeed = keyFileIn(folder);
   const fresh = !(await files.exists(keyInSeed));
   if (!fresh && begun) return { fresh };
   await files.makeFolder(folder, 0o700);

@@ -1,9 +1,9 @@
 /** The running cluster as the checks see it. */
-import { COMMAND, clock, type RunResult } from '../../host.ts';
+import { clock, type RunResult } from '../../host.ts';
 import { type AgentStatus, lacking } from '../agents.ts';
 import { askAll, type RunningNode } from '../cluster.ts';
 import type { Engine } from '../engine.ts';
-import { DEFAULT_NAME } from '../spec.ts';
+import { clusterCommand } from '../spec.ts';
 
 export interface Site {
   readonly engine: Engine;
@@ -99,8 +99,7 @@ export async function unwhole(site: Site, limitMs: number): Promise<string | und
 
 /** A command of the family `cluster` for this cluster, ready to paste. */
 export function orderFor({ cluster }: Pick<Site, 'cluster'>, command: string, rest = ''): string {
-  const named = cluster === DEFAULT_NAME ? '' : ` --name ${cluster}`;
-  return `${COMMAND} cluster ${command}${named} ${rest}`.trimEnd();
+  return clusterCommand(cluster, command, rest).trimEnd();
 }
 
 /** The same for a program on one of its nodes. */
