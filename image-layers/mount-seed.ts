@@ -34,7 +34,7 @@ mount_at() {
   mkdir -p -m 0700 "$2"
   mount -t "$type" -o "ro,nosuid,nodev,noexec,$owners" "$1" "$2"
 }
-# What a mounted volume holds: a key or token, only settings, or nothing of ours, as a hypervisor's cloud-init drive.
+# What a mounted volume holds: a key or token, only settings, or neither, as a hypervisor's cloud-init drive.
 kind_at() {
   for folder in "$1"/[Cc][Ll][Uu][Ss][Tt][Ee][Rr][Oo][Ss]; do
     [ -d "$folder" ] || continue

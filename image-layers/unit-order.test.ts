@@ -16,7 +16,7 @@ function listed(unit: string, key: string): string[] {
 }
 
 const hasDefaults = (unit: string) => !listed(unit, 'DefaultDependencies').includes('no');
-/** One of ours that starts after basic.target: systemd.service(5), "Default Dependencies". */
+/** A service of a layer that starts after basic.target: systemd.service(5), "Default Dependencies". */
 const isLate = (unit: string) =>
   unit.endsWith('.service') && listed(unit, 'Description').length > 0 && hasDefaults(unit);
 /** What basic.target waits for: bootup(7). */

@@ -27,7 +27,7 @@ test('a Release or a signature from the future blames the clock, not the keyring
   }
 });
 
-test('an expired key is told from an unknown one, and other failures are left alone', () => {
+test('an expired key and an unknown one get different errors, and other failures are left alone', () => {
   for (const said of [
     'EXPKEYSIG 1234 Archive',
     'The primary key is not live because: Expired on 2030-01-01',

@@ -6,16 +6,17 @@ import { networkArgv, nodeCommands } from './argv.ts';
 import type { Engine } from './engine.ts';
 import { type Made, withKept } from './existing.ts';
 import { adviceFor, differentKeys } from './not-whole.ts';
-import { clusterCommand, containerName, LABELS, networkOf, nodesOf, type QuickCluster } from './spec.ts';
+import {
+  clusterCommand,
+  containerName,
+  LABELS,
+  networkOf,
+  nodesOf,
+  type QuickCluster,
+  type RunningNode,
+} from './spec.ts';
 
-export interface RunningNode {
-  readonly name: string;
-  readonly container: string;
-  readonly address: string;
-  /** Docker's word: `running`, `exited`, `created`, `paused`. */
-  readonly state: string;
-  readonly image: string;
-}
+export type { RunningNode };
 
 /** The containers of a cluster, by number. */
 export async function listNodes(engine: Engine, cluster: string): Promise<RunningNode[]> {

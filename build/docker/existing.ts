@@ -1,8 +1,7 @@
-/** What the engine has of a quick cluster already, and where that differs from what is asked for. */
+/** What the engine has of a quick cluster already, and where that differs from the flags. */
 import { z } from 'zod';
-import type { RunningNode } from './cluster.ts';
 import type { Engine } from './engine.ts';
-import { networkOf, type QuickCluster, SEED_PLACE } from './spec.ts';
+import { networkOf, type QuickCluster, type RunningNode, SEED_PLACE } from './spec.ts';
 
 /** What a container got when it was created, and keeps. */
 export interface Made {
@@ -54,7 +53,7 @@ export async function subnetOf(engine: Engine, name: string): Promise<string | u
 
 type Wish = Pick<QuickCluster, 'runsPods' | 'environment'> & { readonly imageId: string };
 
-/** What is asked for and a container lacks, in words. Values of variables are never shown. Pure. */
+/** What the flags want and a container lacks, in words. Values of variables are never shown. Pure. */
 export function lacks(node: Made, wish: Wish): string[] {
   const variables = Object.entries(wish.environment).filter(
     ([name, value]) => node.environment[name] !== value && !NOT_BY_FLAG.test(`${name}=`),

@@ -1,9 +1,8 @@
 /** Why the nodes of a quick cluster do not become one cluster: by what they say and by a probe, never by a guess. */
 import { commandAgain } from '../host/command-again.ts';
 import { type AgentStatus, areApart } from './agents.ts';
-import type { RunningNode } from './cluster.ts';
 import type { Engine } from './engine.ts';
-import { clusterCommand } from './spec.ts';
+import { clusterCommand, type RunningNode } from './spec.ts';
 
 type Agents = ReadonlyMap<string, AgentStatus | string>;
 
@@ -30,8 +29,8 @@ export async function adviceFor(
   agents: Agents,
 ): Promise<{ readonly fix: string; readonly evidence: readonly string[] }> {
   if (differentKeys(agents) !== undefined) {
-    const anew = `${clusterCommand(name, 'clean')} && ${commandAgain({})}`;
-    return { fix: `start again with one key, which erases the data of all nodes: ${anew}`, evidence: [] };
+    const afresh = `${clusterCommand(name, 'clean')} && ${commandAgain({})}`;
+    return { fix: `start again with one key, which erases the data of all nodes: ${afresh}`, evidence: [] };
   }
   const answers = [...agents].flatMap(([node, agent]) =>
     typeof agent === 'string' ? [] : [{ node, agent }],

@@ -30,6 +30,15 @@ export interface NodeSpec {
   readonly environment: Readonly<Record<string, string>>;
 }
 
+export interface RunningNode {
+  readonly name: string;
+  readonly container: string;
+  readonly address: string;
+  /** Docker's word: `running`, `exited`, `created`, `paused`. */
+  readonly state: string;
+  readonly image: string;
+}
+
 /** The default name of a quick cluster. */
 export const DEFAULT_NAME = 'clusteros';
 export const DEFAULT_SUBNET = '10.90.0.0/16';
