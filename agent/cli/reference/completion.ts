@@ -98,14 +98,14 @@ complete -F _${table.id} ${table.program}
 `;
 }
 
-/** For a folder of fpath, or to be sourced. Source: zshcompsys(1). */
+/** For a folder of fpath, where the function needs the name of its file, or to be sourced. Source: zshcompsys(1). */
 function zsh(table: Table): string {
   const cases = table.states.map(({ keys, words, files }) => {
     const offers = words.map(({ name, summary }) => quoted(summary === '' ? name : `${name}:${summary}`));
     return `    ${anyOf(keys)}) offers=(${offers.join(' ')})${files ? ' files=1' : ''} ;;`;
   });
   return `#compdef ${table.program}
-_${table.id}() {
+_${table.program}() {
   local state= option= files= word
   local -a offers
   for word in "\${(@)words[2,CURRENT-1]}"; do
@@ -123,7 +123,7 @@ ${cases.join('\n')}
   _describe ${table.program} offers && [[ -z $files ]] && return
   [[ -n $files ]] && _files
 }
-if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _${table.id} "$@"; else compdef _${table.id} ${table.program}; fi
+if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _${table.program} "$@"; else compdef _${table.program} ${table.program}; fi
 `;
 }
 
