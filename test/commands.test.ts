@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import type { Command, Option } from 'commander';
@@ -134,13 +134,52 @@ test('every command in templates, examples, help texts and messages exists', () 
       exclude: ['**/*.test.ts', '**/testing/**'],
     },
   );
+  const nameIn = (text: string) => (/^const COMMAND\b/m.test(text) ? '' : 'npx clusteros-build');
   const told = (text: string) =>
-    [...text.matchAll(/(?:npx |sudo |run:? )(clusteros-build|node-agent) ([^\n`'"$]*)/g)].map(
-      ([, program = '', line = '']) => ({ program, line, strict: false }),
-    );
+    [
+      ...text
+        .replaceAll(/\$\{(SUDO_)?COMMAND\}(?= )/g, nameIn(text))
+        .matchAll(/(?:npx |sudo |run:? )(clusteros-build|node-agent) ([^\n`'"$]*)/g),
+    ].map(([, program = '', line = '']) => ({ program, line, strict: false }));
   const messages = faultsIn(sources, told);
   assert.ok(messages.seen > 60, `${messages.seen} were found`);
   assert.deepEqual(messages.faults, []);
+});
+
+/** Where a source has a pattern, outside comments. */
+function linesWith(pattern: RegExp, globs: readonly string[]): string[] {
+  const exclude = ['**/*.test.ts', '**/testing/**', '**/node_modules/**', 'build/host/command-name.ts'];
+  return globSync(globs, { cwd: ROOT, exclude })
+    .filter((file) => statSync(path.join(ROOT, file)).isFile())
+    .flatMap((file) =>
+      readFileSync(path.join(ROOT, file), 'utf8')
+        .split('\n')
+        .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line) && pattern.test(line))
+        .map((line) => `${file}: ${line.trim()}`),
+    );
+}
+
+test('no message has advice that only works in a clone, or sudo before COMMAND', () => {
+  const globs = [
+    '{agent,build,firstboot,image-layers,packer,settings}/**',
+    'qemu/!(golden).ts',
+    'pulumi/*.ts',
+    'bin/*.mjs',
+  ];
+  const advice = /\bnpx\b|\bnpm run\b|bin\/clusteros-build|sudo \$\{COMMAND\}/;
+  assert.deepEqual(linesWith(advice, globs), [], 'use COMMAND or SUDO_COMMAND of build/host.ts');
+});
+
+test('what goes into an image does not depend on how the builder was started', () => {
+  const globs = [
+    'image-layers/**',
+    'packer/**',
+    'build/assemble/**',
+    'build/docker/compose.ts',
+    'build/definition/template.ts',
+    'firstboot/{sample,templates,cloud-config}.ts',
+  ];
+  assert.deepEqual(linesWith(/^(?!.*\bfix\b).*\$\{(SUDO_)?COMMAND\}/, globs), []);
 });
 
 test('an unknown command or option is detected', () => {
