@@ -7,7 +7,7 @@ export interface Values {
   readonly files: boolean;
 }
 
-export interface OptionEntry {
+interface OptionEntry {
   /** `-f`, `--follow` */
   readonly names: readonly string[];
   /** `--since <when>` */
