@@ -60,15 +60,6 @@ const CASES: readonly (readonly [hasCycle: boolean, what: string, Listing])[] = 
     'the same with an empty Before= behind it',
     { ...KEY, ...SOCKET, [`${ETC}/key.service.d/x.conf`]: unit('Before=') },
   ],
-  [
-    true,
-    "an early service before the journal's socket",
-    {
-      ...started('a.service', service(EARLY, 'Before=systemd-journald.socket')),
-      ...started('systemd-journald.socket', unit(EARLY, '[Socket]', 'ListenStream=/run/x')),
-      [`${LIB}/systemd-journald.service`]: service(EARLY),
-    },
-  ],
   [false, 'two services in order', PAIR],
   [true, 'a drop-in against that order', { ...PAIR, [`${LIB}/b-c.service.d/x.conf`]: AFTER_A }],
   [
@@ -201,6 +192,15 @@ test('a unit that requires a masked one is in no cycle, but one that requires a 
     });
   assert.equal((await requiring('m.service')).length, 0);
   assert.equal((await requiring('dev-sda.device')).length, 1);
+});
+
+// systemd-analyze 257 reports it too; that of 252 does not give services their default output.
+test("a service that logs to the journal, before the journal's socket, is a cycle", async () => {
+  const listing = {
+    ...started('a.service', service(EARLY, 'Before=systemd-journald.socket')),
+    ...started('systemd-journald.socket', unit(EARLY, '[Socket]', 'ListenStream=/run/x')),
+  };
+  assert.equal((await faultsIn(listing)).length, 1);
 });
 
 test('the fault names each step of the cycle, and the file or the rule behind it', async () => {
