@@ -27,12 +27,13 @@ const UNVERIFIED: Readonly<
   'debian-12': { listed: [], unknown: [], files: [] },
   'ubuntu-24.04': {
     listed: words(`
-      amd64-microcode dbus etcd-client grub-common grub-pc-bin haproxy initramfs-tools iproute2 iputils-ping kmod libatomic1
-      libnss-resolve libpam-slurm-adopt linux-firmware linux-image-virtual munge nftables qemu-guest-agent serf slurm-client slurmctld sudo tzdata
-      udev wireguard-go`),
+      amd64-microcode chrony dbus etcd-client g++ gfortran grub-common grub-pc-bin haproxy initramfs-tools
+      iproute2 iputils-ping iw kmod libatomic1 libndp-tools libnss-cache libnss-resolve libpam-slurm-adopt
+      linux-firmware linux-image-virtual make mandoc mariadb-client mariadb-server-core munge
+      nfs-kernel-server nftables openmpi-bin qemu-guest-agent quota rsync serf slurm-client slurmctld slurmdbd
+      sudo tzdata udev wireguard-go`),
     unknown: words(`
-      g++ gfortran libmpich-dev libndp-tools libnss-cache libopenmpi-dev libpmix2t64 make mariadb-client mariadb-server-core mpich nfs-kernel-server openmpi-bin
-      quota rsync slurmdbd systemd-sysv wireguard-tools`),
+      libopenmpi-dev systemd-sysv wireguard-tools wireless-regdb`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target
@@ -41,11 +42,12 @@ const UNVERIFIED: Readonly<
   },
   'ubuntu-26.04': {
     listed: words(`
-      amd64-microcode cloud-init etcd-server haproxy initramfs-tools intel-microcode iproute2 libatomic1 linux-firmware linux-image-virtual netbase
-      qemu-guest-agent slurm-client slurmctld slurmd systemd-sysv systemd-timesyncd tzdata`),
+      amd64-microcode bash-completion cloud-init etcd-server g++ gfortran haproxy initramfs-tools
+      intel-microcode iproute2 libatomic1 libmpich-dev libopenmpi-dev linux-firmware linux-image-virtual make
+      mariadb-client munge netbase netplan.io qemu-guest-agent quota rsync slurm-client slurmctld slurmd
+      systemd-sysv tzdata`),
     unknown: words(`
-      g++ gfortran libmpich-dev libndp-tools libnss-cache libopenmpi-dev make mariadb-client mariadb-server-core mpich munge nfs-kernel-server openmpi-bin quota rsync slurmdbd
-      wireguard-go wireguard-tools`),
+      wireguard-go wireguard-tools wireless-regdb`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target
@@ -68,7 +70,7 @@ for (const base of BASE_NAMES) {
     assert.equal(index.base, base);
     const listed: string[] = [];
     const unknown: string[] = [];
-    for (const name of ALL_LAYERS.flatMap((layer) => packagesOf(layer, base)).sort()) {
+    for (const name of new Set(ALL_LAYERS.flatMap((layer) => packagesOf(layer, base)).sort())) {
       const entry = index.packages[name];
       assert.notEqual(entry, undefined, `${name} is not in the record: run build/package-index/record.ts`);
       assert.ok(
