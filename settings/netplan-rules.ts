@@ -1,4 +1,4 @@
-/** What netplan or systemd-networkd would refuse although each key and value is right by itself. Pure. */
+/** What netplan or systemd-networkd would refuse although each single key and value is right. Pure. */
 import { bitsOf, sameNetwork } from './ip-address.ts';
 import { type Mistake, nearestWord, valueAt } from './mistakes.ts';
 import { addressesOf, type Device, devicesOf, listOf, mapOf, topOf } from './netplan-devices.ts';
