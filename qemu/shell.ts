@@ -45,10 +45,10 @@ export function sshArgv(
   keys: Pick<ShellKeys, 'identity' | 'knownHosts'>,
 ): string[] {
   const options = [
-    `IdentityFile=${keys.identity}`,
+    `IdentityFile=${quoted(keys.identity)}`,
     'IdentitiesOnly=yes',
     'IdentityAgent=none',
-    `UserKnownHostsFile=${keys.knownHosts}`,
+    `UserKnownHostsFile=${quoted(keys.knownHosts)}`,
     'StrictHostKeyChecking=yes',
     'PasswordAuthentication=no',
     'LogLevel=ERROR',
@@ -56,6 +56,9 @@ export function sshArgv(
   const words = options.flatMap((option) => ['-o', option]);
   return ['ssh', '-F', 'none', ...words, '-p', String(port), `${user}@127.0.0.1`];
 }
+
+/** ssh_config(5) splits a value at blanks. */
+const quoted = (file: string): string => (/\s/.test(file) ? `"${file}"` : file);
 
 /** A shell on our own terminal until its end. The exit code of the last command in it is not an error. */
 export async function openShell(argv: readonly string[], signal: AbortSignal): Promise<void> {
