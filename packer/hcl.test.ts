@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { files, run } from '../build/host.ts';
+import { NEEDS_PACKER } from '../test/packer/installed.ts';
 import { attributes, block, goTemplateLiteral, hclString, hclText, Quoted, Reference } from './hcl.ts';
 
 const folder = await files.makeWorkFolder(tmpdir(), 'coshcl');
@@ -74,7 +75,7 @@ function hostileTexts(count: number): string[] {
   );
 }
 
-test('Packer reads back 500 hostile strings unchanged', async () => {
+test('Packer reads back 500 hostile strings unchanged', NEEDS_PACKER, async () => {
   const texts = hostileTexts(500);
   const file = path.join(folder, 'hostile.pkr.hcl');
   const variable = block('variable', ['texts'], attributes({ default: texts }));
@@ -107,7 +108,7 @@ test('a comment stays on one line', () => {
   assert.equal(text, '# a b c = 1\nbuild {\n}\n');
 });
 
-test('the layout matches packer fmt', async () => {
+test('the layout matches packer fmt', NEEDS_PACKER, async () => {
   const file = path.join(folder, 'layout.pkr.hcl');
   const inner = attributes({
     one: 1,

@@ -1,5 +1,6 @@
 import type { DeviceFault, FaultKind } from '../../agent/media/device.ts';
 import { type ExitName, OperatorError } from '../errors.ts';
+import { COMMAND } from '../host.ts';
 
 const EXITS: Readonly<Partial<Record<FaultKind, ExitName>>> = {
   busy: 'usage',
@@ -13,7 +14,8 @@ export function asOperatorError(fault: DeviceFault): OperatorError {
     code: `flash.${fault.kind}`,
     exit: EXITS[fault.kind] ?? 'storage',
     message: fault.message,
-    fix: fault.fix,
+    // The agent shares these faults, and knows the builder only by its plain name.
+    fix: fault.fix?.replace(/(?<=: )clusteros-build(?= )/, () => COMMAND),
     cause: fault,
   });
 }

@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { BASE_NAMES, type BaseName } from '../../image-layers/layer.ts';
 import { ALL_LAYERS } from '../../image-layers/layers.ts';
+import { NEEDS_PACKER } from '../../test/packer/installed.ts';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { makePlan } from '../definition/make-plan.ts';
@@ -29,7 +30,7 @@ const PACKER_111 = { major: 1, minor: 11, patch: 0 };
 const env = { CHECKPOINT_DISABLE: '1', HOME: work };
 
 for (const base of BASE_NAMES) {
-  test(`packer validate and packer fmt -check accept the template for ${base}`, async () => {
+  test(`packer validate and packer fmt -check accept the template for ${base}`, NEEDS_PACKER, async () => {
     const folder = path.join(work, base);
     await writeFolder(folder, await renderFolder(planOf(base), { packer: PACKER_16, epoch: 5 }));
     // Packer would fetch Ubuntu's list of digests to validate.
@@ -84,7 +85,7 @@ test('names with tabs, line breaks or .. are refused', () => {
     assert.throws(() => renderLayers(withFile(name)), { code: 'render.name' }, JSON.stringify(name));
 });
 
-test('names with shell or HCL syntax are written to the lists unchanged', async () => {
+test('names with shell or HCL syntax are written to the lists unchanged', NEEDS_PACKER, async () => {
   const plan = planOf('debian-13');
   const names = [
     '/etc/$(reboot)',
@@ -169,16 +170,20 @@ test('the base image of Debian has only the layers base and network', () => {
   assert.ok(!base.units.some(({ unit }) => unit === 'clusteros-state.service'));
 });
 
-test('the installed Packer is found, a flag overrides it, and old ones are refused', async () => {
-  const { stdout } = await tryRun(['packer', 'version'], { env });
-  assert.deepEqual((await choosePacker(undefined)).version, parseVersion(stdout));
-  assert.deepEqual((await choosePacker('v1.11.2')).version, { major: 1, minor: 11, patch: 2 });
-  await assert.rejects(choosePacker('1.5.0'), { code: 'packer.too-old' });
-  await assert.rejects(choosePacker('1.6.5'), { code: 'packer.too-old' });
-  assert.equal((await choosePacker('1.6')).version.minor, 6);
-  for (const flag of ['', 'x', '1', '1.6.6; reboot', '1.2.3.4'])
-    await assert.rejects(choosePacker(flag), { code: 'flag.invalid' }, flag);
-});
+test(
+  'the installed Packer is found, a flag overrides it, and old ones are refused',
+  NEEDS_PACKER,
+  async () => {
+    const { stdout } = await tryRun(['packer', 'version'], { env });
+    assert.deepEqual((await choosePacker(undefined)).version, parseVersion(stdout));
+    assert.deepEqual((await choosePacker('v1.11.2')).version, { major: 1, minor: 11, patch: 2 });
+    await assert.rejects(choosePacker('1.5.0'), { code: 'packer.too-old' });
+    await assert.rejects(choosePacker('1.6.5'), { code: 'packer.too-old' });
+    assert.equal((await choosePacker('1.6')).version.minor, 6);
+    for (const flag of ['', 'x', '1', '1.6.6; reboot', '1.2.3.4'])
+      await assert.rejects(choosePacker(flag), { code: 'flag.invalid' }, flag);
+  },
+);
 
 test('an export without its end mark is refused', () => {
   const sector = (text: string) => Buffer.concat([Buffer.from(text), Buffer.alloc(512)], 512);

@@ -72,6 +72,6 @@ function notTooOld(version: PackerVersion): PackerVersion {
   throw new OperatorError({
     code: 'packer.too-old',
     message: `Packer ${versionText(version)} is too old: ${versionText(OLDEST)} is the first that can build this`,
-    fix: 'install a newer one (Debian has 1.6.6: apt-get install packer)',
+    fix: 'install a newer one from HashiCorp (Debian 12 has 1.6.6: apt-get install packer)',
   });
 }

@@ -146,7 +146,7 @@ async function requireKeyring(plan: Plan): Promise<void> {
     code: 'base.keyring',
     exit: 'missing',
     message: `the keyring of ${plan.base.name} is missing: ${plan.apt.keyring}`,
-    fix: `install it: apt-get install ${plan.apt.keyringPackage}`,
+    fix: `install it: apt-get install ${plan.apt.keyringPackage}; if apt lacks that package, as on Debian 12 for Ubuntu, copy the file from a machine with ${plan.base.name} and set base.keyring to its path`,
   });
 }
 

@@ -20,6 +20,7 @@ import { cli } from '../images.ts';
 import { startCommand } from '../running.ts';
 import { assertCacheWhole, assertNothingRuns, assertOutputWhole, processesIn } from '../traces.ts';
 import { differences, openRoot, unmanaged } from './compare.ts';
+import { NEEDS_PACKER } from './installed.ts';
 
 const work = await files.makeWorkFolder(tmpdir(), 'cospacker');
 after(() => files.remove(work));
@@ -43,7 +44,7 @@ const MAY_DIFFER = [
   /^< (etc\/\.pwd\.lock|run\/lock|run\/lock\/subsys|var\/cache\/apt\/archives\/partial|var\/lib\/apt\/lists\/(partial|lock))$/,
 ] as const;
 
-test('both engines give the same packages and files, except for a few records', async (t) => {
+test('both engines give the same packages and files, except for a few records', NEEDS_PACKER, async (t) => {
   const [definition, host, cache] = await Promise.all([
     loadDefinition('examples/minimal.yaml'),
     readHostFacts(),
