@@ -105,7 +105,8 @@ function parse(text: string, { version = '1.2', tags = {} }: YamlOptions): YamlD
   const value = empty ? {} : sound ? plainValue(document) : undefined;
   if (value === undefined && mistakes.length === 0)
     mistakes.push(mistakeAt(0, 'expected a map or its alias after <<'));
-  const nodeAt = (path: readonly PropertyKey[]) => follow(document, root, path);
+  const known: Known = { targets: new Map(), pairs: new Map() };
+  const nodeAt = (path: readonly PropertyKey[]) => follow(document, path, known);
   return {
     value,
     empty: empty && mistakes.length === 0,
@@ -149,16 +150,24 @@ interface Followed {
   readonly whole: boolean;
 }
 
-function follow(document: Document, root: Node | null, path: readonly PropertyKey[]): Followed {
-  let node: unknown = root;
-  let offset = root?.range?.[0] ?? 0;
-  const resolve = (it: unknown) => (isAlias(it) ? it.resolve(document) : it);
+/** What was looked up before: each of thousands of mistakes asks for its place. */
+interface Known {
+  readonly targets: Map<unknown, unknown>;
+  readonly pairs: Map<unknown, ReadonlyMap<string | undefined, Pair>>;
+}
+
+function follow(document: Document, path: readonly PropertyKey[], { targets, pairs }: Known): Followed {
+  let node: unknown = document.contents;
+  let offset = document.contents?.range?.[0] ?? 0;
+  const resolve = (it: unknown) =>
+    isAlias(it) ? targets.getOrInsertComputed(it, () => it.resolve(document)) : it;
+  const keyOf = ({ key }: Pair) => (isScalar(key) ? String(key.value) : undefined);
   for (const step of path) {
     const here = resolve(node);
     if (isMap(here)) {
-      const pair: Pair | undefined = here.items.find(
-        (item) => isScalar(item.key) && String(item.key.value) === String(step),
-      );
+      // Of two equal keys the first.
+      const byKey = () => new Map(here.items.toReversed().map((item) => [keyOf(item), item]));
+      const pair = pairs.getOrInsertComputed(here, byKey).get(String(step));
       if (pair === undefined) return { node, offset, whole: false };
       offset = (pair.key as Node).range?.[0] ?? offset;
       node = pair.value;

@@ -62,7 +62,7 @@ export const OTHER_LINES: Readonly<Record<'pip' | 'conda', Forms>> = {
     [/^-/, 'an option of pip, which the build does not pass on: delete the line'],
     [/^https:\S+\.(conda|tar\.bz2)/, 'a package of conda: expected the line @EXPLICIT above it'],
     [/^([\w.[\],-]+ ?@|[\w+]+:\/\/)/, 'a package from an address, but the build fetches only from PyPI'],
-    [/^\w[\w.[\],-]*==[^ ]+(?!.*--hash)( |$)/, `the package has no digest; ${WITH_HASHES}`],
+    [/^(?!.*--hash)\w[\w.[\],-]*==/, `the package has no digest; ${WITH_HASHES}`],
     [/^\w[\w.[\],-]* ?($|[<>~!;])/, `the package has no exact version; ${WITH_HASHES}`],
     [/--hash=(?!sha256:)/, 'a digest is no SHA-256'],
     [/--hash=sha256:(?![0-9a-f]{64}( |$))/, 'a digest is wrapped or truncated'],

@@ -17,7 +17,7 @@ export function chooseMachines(
   machines: readonly Machine[],
   { only, where = '' }: Choice,
 ): readonly Machine[] {
-  const words = only === undefined ? undefined : wordsIn(only);
+  const words = only === undefined ? undefined : namesIn(only, '--only');
   const namesOf = ({ name, host, group = name, groups = [] }: Machine) => [name, host, group, ...groups];
   const known = new Set(machines.flatMap(namesOf));
   const unknown = [...(words ?? [])].find((word) => !known.has(word));
@@ -45,15 +45,16 @@ export function chooseMachines(
   });
 }
 
-function wordsIn(only: readonly string[]): ReadonlySet<string> {
+/** The names in host lists, each once. @param where the flag or argument, for messages @throws OperatorError `machines.invalid` */
+export function namesIn(lists: readonly string[], where: string): ReadonlySet<string> {
   const invalid = (text: string, reason: string) =>
     new OperatorError({
       code: 'machines.invalid',
-      message: `invalid value for --only: ${shown(text)}: ${reason}`,
-      fix: "pass names, groups or ranges, such as --only 'node[01-04,07]'",
+      message: `invalid value for ${where}: ${shown(text)}: ${reason}`,
+      fix: "pass names or ranges, such as 'node[01-04,07]'",
     });
-  const items = only.flatMap(listItems);
-  if (items.length === 0) throw invalid('', 'expected a machine or a group');
+  const items = lists.flatMap(listItems);
+  if (items.length === 0) throw invalid('', 'expected a name');
   let count = 0;
   const words = items.flatMap((item) => {
     const pasted = pastedIn(item);

@@ -10,8 +10,10 @@ import { inventorySchema } from '../schema.ts';
 import {
   type AnsibleInventory,
   type InventoryMistake,
+  MOST_MENTIONS,
   mistakeAt,
   type Origin,
+  TOO_MANY_MENTIONS,
   type Variable,
 } from './model.ts';
 import { depthsOf, groupsOf, type VariableFiles, variablesOf } from './precedence.ts';
@@ -30,8 +32,16 @@ export function ansibleMachines(inventory: AnsibleInventory, files: VariableFile
   // A variable of a group is reported once, not for each host.
   const mistakes = new Map<Variable, InventoryMistake>();
   const notes = new Map<string, Set<string>>();
-  const listed = [...inventory.hosts].flatMap(([name, host]) => {
+  const members = [];
+  let mentions = 0;
+  for (const [name, host] of inventory.hosts) {
     const groups = groupsOf(host, inventory, depths);
+    mentions += groups.length;
+    if (mentions > MOST_MENTIONS)
+      return { listed: [], mistakes: [mistakeAt(host.origin(), TOO_MANY_MENTIONS)], notes: [] };
+    members.push({ name, host, groups });
+  }
+  const listed = members.flatMap(({ name, host, groups }) => {
     const way = wayOf({
       name,
       variable: variablesOf(name, groups, inventory, files),

@@ -43,7 +43,9 @@ export interface AnsibleInventory {
 }
 
 const MOST_GROUPS = 4096;
-const MOST_MENTIONS = 64 * MOST_HOSTS;
+/** Of hosts in groups, each counted once for each group. */
+export const MOST_MENTIONS = 64 * MOST_HOSTS;
+export const TOO_MANY_MENTIONS = `too many hosts in groups: expected at most ${MOST_MENTIONS} in all`;
 export const AS_ONE_FILE = 'ansible-inventory -i SOURCE --list --output hosts.json';
 
 export function emptyInventory(): AnsibleInventory {
@@ -90,8 +92,7 @@ export function addHosts(
   if (typeof entry === 'string') return entry;
   inventory.mentions += entry.count;
   if (entry.count > MOST_HOSTS) refuseSize(inventory, origin(), TOO_MANY_HOSTS);
-  else if (inventory.mentions > MOST_MENTIONS)
-    refuseSize(inventory, origin(), `too many hosts in groups: expected at most ${MOST_MENTIONS} in all`);
+  else if (inventory.mentions > MOST_MENTIONS) refuseSize(inventory, origin(), TOO_MANY_MENTIONS);
   const named = isTooLarge(inventory) ? [] : entry.hosts();
   if (typeof named === 'string') return named;
   for (const { host: name, user, port } of named) {
