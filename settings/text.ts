@@ -36,7 +36,7 @@ export function encodingOf([first, second, third]: Uint8Array): 'utf-8' | 'utf-1
   return 'utf-8';
 }
 
-export function placeInText(text: string, offset: number): Place {
+function placeInText(text: string, offset: number): Place {
   const before = text.slice(0, offset).split('\n');
   return { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
 }

@@ -22,8 +22,9 @@ import {
 import { inventoryIn, isAnsible, LARGEST_INVENTORY, readAnsibleYaml } from './ansible/yaml.ts';
 import { hostEntry, type NamedHost } from './host-entry.ts';
 import { MOST_HOSTS, TOO_MANY_HOSTS } from './host-ranges.ts';
-import { type Machine, wayTo } from './machine.ts';
+import type { Machine } from './machine.ts';
 import { type Group, type InventoryDocument, inventorySchema } from './schema.ts';
+import { wayTo } from './way.ts';
 
 export interface Inventory {
   readonly machines: readonly Machine[];

@@ -5,8 +5,9 @@
 import { withPastedCause } from '../../../settings/pasted.ts';
 import { hostMistake, isPort } from '../host-entry.ts';
 import { foldHosts } from '../host-ranges.ts';
-import { type Machine, wayTo } from '../machine.ts';
+import type { Machine } from '../machine.ts';
 import { inventorySchema } from '../schema.ts';
+import { wayTo } from '../way.ts';
 import {
   type AnsibleInventory,
   type InventoryMistake,

@@ -28,7 +28,7 @@ export interface AnsibleHost {
   readonly way: string;
 }
 
-export interface AnsibleGroup {
+interface AnsibleGroup {
   readonly origin: () => Origin;
   readonly parents: Set<string>;
   readonly variables: Map<string, Variable>;
