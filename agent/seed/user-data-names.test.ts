@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nameMistakes } from './user-data-names.ts';
 
-test('a hand-written seed is told of a time zone or an account that the node cannot have', () => {
+test('a time zone or an account that the node cannot have is a mistake of user-data', () => {
   const users = [
     'default',
     { name: 'slurm' },
