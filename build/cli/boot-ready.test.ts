@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { awaited } from './boot-ready.ts';
+
+function status(state: string, jobs?: string) {
+  return { state, members: [], workloads: jobs === undefined ? [] : [{ name: 'slurm-node', state: jobs }] };
+}
+
+const sinfo =
+  (exitCode: number, stdout = '') =>
+  async () => ({ exitCode, stdout });
+
+test('boot --run waits for the agent, the cluster, SLURM and each of its nodes', async () => {
+  const running = status('ready', 'running');
+  assert.equal(await awaited(undefined, 2, sinfo(1)), 'the node agent starts');
+  assert.equal(await awaited(status('waiting'), 2, sinfo(1)), 'the node is waiting');
+  assert.equal(await awaited(status('ready', 'waiting'), 2, sinfo(1)), 'SLURM starts');
+  assert.equal(await awaited(status('ready'), 2, sinfo(1)), 'SLURM has 0 of 2 nodes');
+  // A node is listed once for each of its partitions.
+  assert.equal(await awaited(running, 2, sinfo(0, 'n1\nn1\n')), 'SLURM has 1 of 2 nodes');
+  assert.equal(await awaited(running, 2, sinfo(0, 'n1\nn2\n')), undefined);
+});
+
+test('boot --run does not wait for a broken node, nor for SLURM where there is none', async () => {
+  assert.equal(await awaited(status('misconfigured'), 1, sinfo(1)), undefined);
+  assert.equal(await awaited(status('ready', 'failed'), 1, sinfo(1)), undefined);
+  assert.equal(await awaited(status('ready', 'unwanted'), 1, sinfo(1)), undefined);
+  assert.equal(await awaited(status('ready'), 1, sinfo(127)), undefined);
+});
