@@ -10,6 +10,7 @@ import { unknownKeys } from '../../settings/unknown-keys.ts';
 import { readYaml, type YamlDocument } from '../../settings/yaml.ts';
 import type { CLOUD_FILES } from './names.ts';
 import { readNetworkConfig } from './network-config.ts';
+import { nameMistakes } from './user-data-names.ts';
 
 type CloudFile = (typeof CLOUD_FILES)[number];
 
@@ -84,6 +85,7 @@ function notDone(name: CloudFile, document: YamlDocument): string[] {
     .map(([key]) => ({ path: [key], text: INSTEAD[key] ?? NOT_RUN, nearest: nearestWord(key, [...done]) }));
   return placed(name, document, [
     ...ignored,
+    ...nameMistakes(value),
     ...inItems(value, 'users', USER_KEYS, ['ssh_import_id']),
     ...inItems(value, 'write_files', FILE_KEYS, ['defer']),
   ]);

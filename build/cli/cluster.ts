@@ -5,6 +5,7 @@ import { type Engine, findEngine } from '../docker/engine.ts';
 import { inspectNodes } from '../docker/existing.ts';
 import { seedFolderOf, stateFolderOf } from '../docker/state.ts';
 import { COMMAND, files, thisMachine } from '../host.ts';
+import { namesIn } from '../rollout/choose.ts';
 import { named } from './cluster-name.ts';
 import { addClusterTest } from './cluster-test.ts';
 import { addClusterUp } from './cluster-up.ts';
@@ -120,12 +121,15 @@ function addEnds(family: Command, context: Context): void {
     ['stop', 'shut nodes down cleanly; their state is kept', ['stop', '--time', String(STOP_SECONDS)]],
     ['start', 'start stopped nodes', ['start']],
   ] as const) {
-    named(family.command(order).argument('[node...]', 'such as node2 node3; default: all'))
+    named(family.command(order).argument('[node...]', 'such as node2 node3, or node[2-3]; default: all'))
       .description(description)
       .action(async (wanted: string[], { name }: NameFlag) => {
         const engine = await engineOf(context);
         const nodes = await listNodes(engine, name);
-        const chosen = wanted.length === 0 ? nodes : wanted.map((node) => chooseNode(nodes, name, node));
+        const chosen =
+          wanted.length === 0
+            ? nodes
+            : [...namesIn(wanted, 'the nodes')].map((node) => chooseNode(nodes, name, node));
         if (chosen.length === 0) throw noCluster(name);
         await engine.run([...argv, ...chosen.map(({ container }) => container)]);
         const names = chosen.map((node) => node.name);

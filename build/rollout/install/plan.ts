@@ -108,11 +108,14 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
       'seed.network would give the same addresses to every machine',
       'omit it: each machine keeps its own',
     );
-  const [ownName = ''] = facts.hostname.toLowerCase().split('.');
-  const keepsName = ownName !== 'localhost' && checkHostname(ownName).length === 0;
+  // An Ansible inventory may call a machine what no host name can be, such as web_1.
+  const hasName = machine.name !== machine.host && !/^\d+\./.test(machine.name);
+  const hostname = [...(hasName ? [machine.name] : []), facts.hostname]
+    .map((name) => name.toLowerCase().split('.')[0] ?? '')
+    .find((name) => checkHostname(name).length === 0);
   const input: SeedInput = {
     ...wish.seed,
-    hostname: machine.name !== machine.host ? machine.name : keepsName ? ownName : undefined,
+    hostname,
     authorizedKeys: [
       ...new Set([...wish.seed.authorizedKeys, ...readKeyFile(Buffer.from(said('keys'))).keys]),
     ],
