@@ -28,6 +28,7 @@ import { COMMAND, clock, files, pasteable, thisMachine, tryRun } from '../host.t
 import { assertMayFill } from '../may-write.ts';
 import { newestImage, noImage, withWayOn } from './boot-hints.ts';
 import { readKept, resume } from './boot-kept.ts';
+import { waitForCluster } from './boot-ready.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
 import { ignoreAllIn } from './out-of-git.ts';
@@ -170,6 +171,7 @@ async function use(
   const document = { accel: first.spec.accel, firmware: flags.firmware, readyMs: ready, machines: shells };
   const [{ ssh } = { ssh: [] }] = shells;
   if (flags.run !== undefined) {
+    await waitForCluster(context, first, machines.length);
     const { exitCode, stdout, stderr } = await tryRun([...ssh, flags.run], { signal: context.signal });
     context.answer({ ...document, exitCode, stdout, stderr }, () => `${stdout}${stderr}`);
     if (exitCode !== 0) context.exitWith('command');
