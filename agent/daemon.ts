@@ -11,6 +11,7 @@ import { boottime, clock, memory, network, processes } from './host.ts';
 import { shortHash } from './identity/identity.ts';
 import { fingerprint } from './identity/keys.ts';
 import type { Log } from './log.ts';
+import { type IdleGpu, watchIdleGpus } from './node/idle-gpus.ts';
 import { infoOf } from './node/info.ts';
 import { type Facts, readFacts } from './node/node-facts.ts';
 import { inWallTime, type Standing, standingOf } from './node/standing.ts';
@@ -63,10 +64,11 @@ export async function runDaemon({
   const startedMs = boottime.sinceBootMs();
   let facts: Facts | undefined;
   let standing: Standing | undefined;
+  const gpus = watchIdleGpus(log);
   const look = (): Status => {
     const nowMs = boottime.sinceBootMs();
     standing = standingOf(facts, cluster?.conditions() ?? [], standing, nowMs);
-    return { ...inWallTime(standing, startedMs, nowMs, clock.wallClock()), ...aboutNode(facts) };
+    return { ...inWallTime(standing, startedMs, nowMs, clock.wallClock()), ...aboutNode(facts, gpus()) };
   };
   let status = look();
   const refresh = () => {
@@ -207,7 +209,10 @@ function watch(
 }
 
 /** What the status contains besides the state of the node. */
-function aboutNode(facts: Facts | undefined): Omit<Status, 'state' | 'since' | 'startedAt' | 'conditions'> {
+function aboutNode(
+  facts: Facts | undefined,
+  idleGpus: readonly IdleGpu[],
+): Omit<Status, 'state' | 'since' | 'startedAt' | 'conditions'> {
   const identity = identityOf(facts);
   const key = Buffer.isBuffer(facts?.key) ? facts.key : undefined;
   const settings = facts?.settings.settings;
@@ -220,6 +225,7 @@ function aboutNode(facts: Facts | undefined): Omit<Status, 'state' | 'since' | '
     addresses: network.addresses(),
     seed: facts?.seed ?? [],
     ...(facts?.adopted ? { adopted: true } : {}),
+    ...(idleGpus.length === 0 ? {} : { idleGpus }),
   };
 }
 

@@ -62,6 +62,8 @@ export async function artifactKey(
     licences: await licenceTexts(),
     components: agent.components,
     plan: { name, base, arch, target, files: own, links, units, removes, diskBytes, node: apt.node },
+    // The sources of the node name them, also when no package comes from them.
+    repositories: apt.repositories.length === 0 ? undefined : apt.repositories,
     target: TARGET_RECIPES[target].inputs?.(plan) ?? null,
     // Absent without them: other images keep their keys.
     largeFiles:

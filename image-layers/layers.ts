@@ -20,6 +20,7 @@ import { mesh } from './mesh.ts';
 import { mpi } from './mpi.ts';
 import { network } from './network.ts';
 import { nodeMetrics } from './node-metrics.ts';
+import { nvidia } from './nvidia.ts';
 import { roles } from './roles.ts';
 import { slurm } from './slurm.ts';
 import { quotaModule, virtual } from './virtual.ts';
@@ -42,6 +43,7 @@ const NODE = [
   home,
   jupyterhub,
   jobLogins,
+  nvidia,
 ] as const;
 
 /** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
@@ -69,24 +71,26 @@ export const ALL_LAYERS: readonly Layer[] = [
 ];
 
 /** Layers that a definition may leave out. */
-const OPTIONAL_LAYERS = ['slurm', 'accounting', 'mpi', 'k3s', 'home', 'jupyterhub', 'job_logins'] as const;
-type OptionalLayer = (typeof OPTIONAL_LAYERS)[number];
+const OPTIONAL_LAYERS = [
+  'slurm',
+  'accounting',
+  'mpi',
+  'k3s',
+  'home',
+  'jupyterhub',
+  'job_logins',
+  'nvidia',
+] as const;
+type Wanted = Readonly<Partial<Record<(typeof OPTIONAL_LAYERS)[number], boolean>>>;
 
-export function layersFor(
-  target: keyof typeof LAYERS,
-  wanted: Readonly<Record<OptionalLayer, boolean>>,
-  base: BaseName,
-): readonly Layer[] {
+export function layersFor(target: keyof typeof LAYERS, wanted: Wanted, base: BaseName): readonly Layer[] {
   const left = new Set<string>(OPTIONAL_LAYERS.filter((name) => !wanted[name]));
   if (!wanted.home) left.add(quotaModule.name);
   return LAYERS[target].filter((layer: Layer) => !left.has(layer.name) && !layer.notOn?.includes(base));
 }
 
 /** What a machine gets that keeps the system that it has: neither a boot chain nor a first start. */
-export function adoptedLayers(
-  wanted: Readonly<Record<OptionalLayer, boolean>>,
-  base: BaseName,
-): readonly Layer[] {
+export function adoptedLayers(wanted: Wanted, base: BaseName): readonly Layer[] {
   const own = { name: 'host', summary: 'what the agent needs of a system', packages: { all: HOST_PACKAGES } };
   return [
     { ...own, files: [], links: [], units: [], removes: [] },
@@ -107,4 +111,5 @@ const IMAGE_ONLY: readonly Layer[] = [
   accountTables,
   jupyterhub,
   jobLogins,
+  nvidia,
 ];

@@ -59,6 +59,10 @@ export function renderStatus(it: StatusDocument, now: Date): string {
   const blocks = [
     headLines(it, now),
     it.conditions.flatMap((condition) => conditionLines(condition, now)),
+    (it.idleGpus ?? []).flatMap(({ address, id, code, summary, fix }) => [
+      ...wrapped('gpu       ', `${address} [${id}]: ${summary} (${code})`, WIDTH),
+      ...wrapped('  fix       ', fix, WIDTH),
+    ]),
     it.members?.length ? memberTable(it.members, now) : [],
     roleLines(it, now),
     (it.workloads ?? []).flatMap((workload) => workloadLines(workload, now)),

@@ -4,6 +4,7 @@ import type { Address } from '../host/network.ts';
 import type { RefusedKey } from '../identity/refused-key.ts';
 import { KEPT_NETWORK_CONFIG } from '../seed/names.ts';
 import type { SeedItem } from '../seed/report.ts';
+import type { IdleGpu } from './idle-gpus.ts';
 import type { Facts } from './node-facts.ts';
 
 /** From worst to best, but for `starting`, which only says that nothing has been looked at yet. */
@@ -49,6 +50,8 @@ export interface Status {
   readonly seed: readonly SeedItem[];
   /** The machine keeps the system that it had. */
   readonly adopted?: boolean;
+  /** Graphics cards without a working driver; absent when there is none. */
+  readonly idleGpus?: readonly IdleGpu[];
 }
 
 export const KEY_MISSING_ENDED_BY =

@@ -46,7 +46,10 @@ export function manifestText(input: ManifestInput): string {
     name: plan.name,
     target: plan.target,
     architecture: plan.arch,
-    base: { name: plan.base.name, suites: input.archive.releases },
+    base: {
+      name: plan.base.name,
+      suites: [...input.archive.releases, ...(input.archive.repositories ?? [])],
+    },
     engine: input.engine,
     epoch: input.epoch,
     disk: { bytes: plan.diskBytes },

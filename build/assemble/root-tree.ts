@@ -3,6 +3,7 @@
 import { AGENT_PATH } from '../../image-layers/agent.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import type { Plan } from '../definition/plan.ts';
+import { repositoryStanzas } from '../definition/repositories.ts';
 import { OperatorError } from '../errors.ts';
 import type { files } from '../host.ts';
 import { type InstalledPackage, parseDpkgStatus } from '../rootfs/dpkg-status.ts';
@@ -101,7 +102,8 @@ function aptSourcesOfNode(plan: Plan): string {
   const [release, updates, security] = suites.map(({ suite }) => suite);
   const stanza = (uri: string, names: readonly (string | undefined)[]) =>
     `Types: deb\nURIs: ${uri}\nSuites: ${names.filter(Boolean).join(' ')}\nComponents: ${components.join(' ')}\nSigned-By: ${keyring}\n`;
-  return `${stanza(node.mirror, [release, updates])}\n${stanza(node.securityMirror, [security])}`;
+  const own = [stanza(node.mirror, [release, updates]), stanza(node.securityMirror, [security])];
+  return [...own, ...repositoryStanzas(plan.apt.repositories)].join('\n');
 }
 
 function contentOf(tree: Tree, path: string): DiskImage {

@@ -76,6 +76,9 @@ function planAsText(plan: Plan, cache: readonly CacheState[]): string {
         `mirror    ${apt.mirror} (set by ${apt.mirrorSetBy})`,
         `security  ${apt.securityMirror}`,
         `suites    ${apt.suites.map(({ suite }) => suite).join(' ')} (${apt.components.join(' ')})`,
+        ...apt.repositories.map(
+          ({ uri, suite, components }) => `also      ${[uri, suite, ...components].join(' ')}`,
+        ),
         `keyring   ${apt.keyring}`,
         `time      ${plan.epoch === undefined ? "the archive's own date" : new Date(plan.epoch * 1000).toISOString()} on every file`,
         ...(plan.base.distribution === 'ubuntu' ? [untried(plan)] : []),

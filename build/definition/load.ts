@@ -12,6 +12,7 @@ import { crossChecks } from './cross-checks.ts';
 import type { DefinedFile, Definition } from './definition.ts';
 import { readEnvironments } from './environments.ts';
 import { invalidDocument, readDocumentFile } from './invalid-document.ts';
+import { readRepositories } from './repositories.ts';
 import { definitionSchema, type Settings } from './schema.ts';
 
 export const DEFINITION_NAME = 'cluster.yaml';
@@ -48,9 +49,10 @@ export async function loadDefinition(file?: string): Promise<Definition> {
   );
   const large = await placeLargeFiles(checked.settings, path.dirname(found));
   const locks = await readEnvironments(checked.settings.environments, path.dirname(found));
+  const apt = await readRepositories(checked.settings.base.repositories, path.dirname(found));
   const mistakes = [
     ...misread,
-    ...[...large.missing, ...locks.mistakes].map((mistake) => ({
+    ...[...large.missing, ...locks.mistakes, ...apt.mistakes].map((mistake) => ({
       ...mistake,
       place: checked.placeOf(mistake.path),
     })),
@@ -59,6 +61,7 @@ export async function loadDefinition(file?: string): Promise<Definition> {
   return {
     ...checked.settings,
     ...large.settings,
+    repositories: apt.repositories,
     files: sources.filter((source) => typeof source !== 'string'),
     environments: locks.environments,
     origin: found,

@@ -19,6 +19,7 @@ import { BASES, type BaseProfile } from './bases.ts';
 import type { Definition } from './definition.ts';
 import type { HostFacts } from './host-facts.ts';
 import { k3sFiles, k3sVersionFile } from './k3s.ts';
+import { nvidiaDriver } from './nvidia.ts';
 import { type AptSources, type Plan, TARGETS, type Target } from './plan.ts';
 import { sizeInBytes } from './size.ts';
 import { withTestProfile } from './test-profiles.ts';
@@ -52,7 +53,15 @@ export function makePlan(definition: Definition, host: HostFacts, flags: PlanFla
 function planFor(target: Target, definition: Definition, host: HostFacts, flags: PlanFlags): Plan {
   const base = withTestProfile(BASES[baseNameOf(definition, host, flags.base)], host.testProfile);
   const layers = layersFor(target, definition.layers, base.name);
-  const apt = aptSourcesOf(definition, base, host, flags.mirror, layers);
+  const nvidia = definition.layers.nvidia ? nvidiaDriver(definition, base) : undefined;
+  const components = [
+    ...componentsOf(base, layers),
+    ...(nvidia?.components ?? []),
+    ...definition.base.components,
+  ];
+  const apt = aptSourcesOf(definition, base, host, flags.mirror, [...new Set(components)]);
+  // The driver comes last too: it may be from one of the definition's repositories.
+  const packages = [...new Set([...definition.packages, ...(nvidia?.packages ?? [])])];
   return deepFreeze({
     name: definition.name,
     base,
@@ -60,7 +69,8 @@ function planFor(target: Target, definition: Definition, host: HostFacts, flags:
     target,
     apt,
     layers,
-    ...contentOf(definition, base, layers),
+    ...contentOf({ ...definition, packages }, base, layers),
+    ...(nvidia === undefined ? {} : { nvidia: nvidia.driver }),
     ...(definition.environments.length === 0 ? {} : { environments: definition.environments }),
     ports: portsOf(definition).map(({ summary, port, protocol, audience }) => {
       return { name: summary, port, protocol, scope: audience };
@@ -118,12 +128,10 @@ function aptSourcesOf(
   base: BaseProfile,
   host: HostFacts,
   flag: string | undefined,
-  layers: readonly Layer[],
+  components: readonly string[],
 ): AptSources {
   const { mirror, mirrorSetBy, securityMirror } = mirrorsOf(definition, base, host, flag);
   const { suite } = base;
-  // Firmware is the one thing outside of main that a layer may need on Debian.
-  const needsFirmware = layers.some((layer) => layer.name === 'hardware');
   return {
     mirror,
     mirrorSetBy,
@@ -133,12 +141,19 @@ function aptSourcesOf(
       { uri: mirror, suite: `${suite}-updates` },
       { uri: securityMirror, suite: `${suite}-security` },
     ],
-    components: base.components.filter((component) => component !== 'non-free-firmware' || needsFirmware),
+    components,
+    repositories: definition.repositories ?? [],
     keyring: definition.base.keyring ?? base.keyring,
     keyringPackage: base.keyringPackage,
     node: nodeMirrorsOf(definition, base),
     snapshot: flag === undefined ? definition.base.snapshot : undefined,
   };
+}
+
+/** On Debian only the layer hardware needs firmware. */
+function componentsOf(base: BaseProfile, layers: readonly Layer[]): readonly string[] {
+  const needsFirmware = layers.some((layer) => layer.name === 'hardware');
+  return base.components.filter((component) => component !== 'non-free-firmware' || needsFirmware);
 }
 
 /** A mirror of this machine or of a flag serves the build; what the definition names serves the nodes too. */

@@ -22,6 +22,8 @@ export interface Plan {
   readonly packages: readonly string[];
   /** Those of them that no layer has: they come last, so that a change of them repeats little. */
   readonly ownPackages: readonly string[];
+  /** Absent without the layer nvidia. */
+  readonly nvidia?: NvidiaDriver;
   readonly files: readonly LayerFile[];
   readonly largeFiles: readonly LargeFile[];
   /** Kernels of notebooks; absent without any. */
@@ -70,12 +72,26 @@ export interface AptSources {
   readonly securityMirror: string;
   readonly suites: readonly AptSuite[];
   readonly components: readonly string[];
+  /** Only packages that come last are taken from them. */
+  readonly repositories: readonly AptRepository[];
   readonly keyring: string;
   readonly keyringPackage: string;
   /** What the nodes themselves upgrade from: the definition's mirror, else the official one. */
   readonly node: { readonly mirror: string; readonly securityMirror: string };
   /** The moment of a snapshot mirror, whose signatures have run out by now; undefined for a living mirror. */
   readonly snapshot: string | undefined;
+}
+
+export interface AptRepository extends AptSuite {
+  readonly components: readonly string[];
+  /** The public key that signs it, ASCII-armoured. */
+  readonly key: string;
+}
+
+export interface NvidiaDriver {
+  readonly branch: number;
+  /** Packages that compile its kernel modules, in a stage that is thrown away; none where the base has them compiled. */
+  readonly sources: readonly string[];
 }
 
 interface AptSuite {

@@ -6,6 +6,7 @@ import { smallestDisk } from '../../image-layers/state.ts';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
 import { fileSchema } from './file-schema.ts';
 import { TARGETS } from './plan.ts';
+import { componentSchema, repositorySchema } from './repositories.ts';
 import { seedSchema } from './seed-schema.ts';
 import { humanSize, sizeInBytes } from './size.ts';
 
@@ -35,6 +36,40 @@ const base = z.strictObject({
     .regex(/^\//, 'expected an absolute path')
     .optional()
     .describe("Keyring that signs the archive, for mirrors that re-sign it. Default: the distribution's."),
+  components: z
+    .array(componentSchema)
+    .default([])
+    .meta({
+      description: 'Further components of the archive, beside the usual ones.',
+      examples: [['contrib', 'non-free']],
+    }),
+  repositories: z
+    .array(repositorySchema(url))
+    .default([])
+    .meta({
+      description: 'Further apt repositories for packages, each trusted for its own key alone.',
+      examples: [[{ url: 'https://apt.example.org/tools', suite: 'stable', key: 'tools.asc' }]],
+    }),
+});
+
+const nvidia = z.strictObject({
+  branch: z
+    .union(
+      [
+        z.int().min(400).max(999),
+        z
+          .string()
+          .regex(/^[4-9]\d\d$/)
+          .transform(Number),
+      ],
+      'expected a branch such as 580',
+    )
+    .optional()
+    .describe('Branch of the driver. Default: 580 on Ubuntu, 550 on Debian 13, 535 on Debian 12.'),
+  modules: z
+    .enum(['proprietary', 'open'])
+    .default('proprietary')
+    .describe('Kernel modules: open ones need a card from Turing on; cards from Blackwell on need them.'),
 });
 
 const archiveOfImages = /(^|\/)[\w.+-]+\.tar(\.(gz|zst|bz2|lz4))?$/;
@@ -139,6 +174,7 @@ const definition = {
         .boolean()
         .default(false)
         .describe('JupyterHub: notebooks as jobs of SLURM; the build fetches it from PyPI.'),
+      nvidia: z.boolean().default(false).describe("NVIDIA's driver, which is not free software."),
       job_logins: z
         .boolean()
         .default(false)
@@ -147,6 +183,7 @@ const definition = {
     .prefault({})
     .describe('Optional parts of the system.'),
   k3s: k3s.prefault({}).describe('Which k3s the layer k3s has.'),
+  nvidia: nvidia.prefault({}).describe('Which driver the layer nvidia has.'),
   environments: z
     .record(
       z

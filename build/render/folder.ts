@@ -3,7 +3,9 @@ import * as path from 'node:path';
 import { metaDataText, userDataText } from '../../packer/cloud-init.ts';
 import { GUEST_USER, packerTemplate } from '../../packer/template.ts';
 import type { Plan } from '../definition/plan.ts';
-import { files } from '../host.ts';
+import { repositoryStanzas } from '../definition/repositories.ts';
+import { OperatorError } from '../errors.ts';
+import { COMMAND, files } from '../host.ts';
 import { type BaseImage, defaultBaseImage } from './base-image.ts';
 import { type RenderedFile, renderLayers } from './layer-files.ts';
 import { needsPlugins, type PackerVersion } from './packer-version.ts';
@@ -25,6 +27,13 @@ const SCRIPTS = ['packages.sh', 'apply-layer.sh', 'finish.sh', 'leave.sh'] as co
 
 /** The files of the folder, in the order of their names; same plan, same bytes. */
 export async function renderFolder(plan: Plan, options: RenderOptions): Promise<RenderedFile[]> {
+  if (plan.nvidia?.sources.length) {
+    throw new OperatorError({
+      code: 'nvidia.engine',
+      message: `Packer cannot build the layer nvidia on ${plan.base.name}: its modules are compiled in a stage of their own`,
+      fix: `build with the direct engine: ${COMMAND} image`,
+    });
+  }
   const layers = renderLayers(plan);
   const name = `${plan.name}-${plan.base.name}-${plan.arch}`;
   const template = packerTemplate({
@@ -98,5 +107,5 @@ function aptSources({ apt }: Plan): string {
       '',
     ].join('\n');
   });
-  return stanzas.join('\n');
+  return [...stanzas, ...repositoryStanzas(apt.repositories)].join('\n');
 }

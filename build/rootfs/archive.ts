@@ -4,13 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import { wayPast } from '../definition/mirror-trouble.ts';
-import type { AptSources } from '../definition/plan.ts';
+import type { AptRepository, AptSources } from '../definition/plan.ts';
+import { releaseFolder } from '../definition/repositories.ts';
 import { OperatorError } from '../errors.ts';
 import { network } from '../host.ts';
 
 export interface ArchiveState {
   /** SHA-256 of each suite's InRelease, or of its Release where there is no other, in the order of the plan's suites. */
   readonly releases: readonly { readonly suite: string; readonly sha256: string }[];
+  /** The same for the definition's repositories, each named by the folder of that file; absent without any. */
+  readonly repositories?: ArchiveState['releases'];
   /** The newest `Date:` of the suites, in seconds since 1970. */
   readonly date: number;
 }
@@ -30,13 +33,13 @@ export async function readArchive(
   signal?: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): Promise<ArchiveState> {
+  const from = (folder: string) => (name: string) =>
+    network.fetchSmall(`${folder}/${name}`, { timeoutMs, bytes: LARGEST_RELEASE }, signal);
   const settled = await Promise.allSettled(
     apt.suites.map(async ({ uri, suite }) => {
       const folder = `${uri}/dists/${suite}`;
-      const fetch = (name: string) =>
-        network.fetchSmall(`${folder}/${name}`, { timeoutMs, bytes: LARGEST_RELEASE }, signal);
       try {
-        const { name, text } = await releaseOf(fetch);
+        const { name, text } = await releaseOf(from(folder));
         return {
           suite,
           sha256: createHash('sha256').update(text).digest('hex'),
@@ -52,7 +55,17 @@ export async function readArchive(
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
+  const repositories = await Promise.all(
+    apt.repositories.map(async (repository, index) => {
+      const folder = releaseFolder(repository);
+      const { text } = await releaseOf(from(folder)).catch((cause) => {
+        throw repositoryError(repository, index, cause);
+      });
+      return { suite: folder, sha256: createHash('sha256').update(text).digest('hex') };
+    }),
+  );
   return {
+    ...(repositories.length === 0 ? {} : { repositories }),
     releases: found.map(({ suite, sha256 }) => ({ suite, sha256 })),
     date: Math.max(...found.map(({ date }) => date)),
   };
@@ -95,6 +108,19 @@ const MIRROR_CODES: Readonly<Record<string, string>> = {
   'network.status': 'mirror.no-suite',
   'network.redirect': 'mirror.redirect',
 };
+
+function repositoryError({ uri, suite }: AptRepository, index: number, cause: unknown): unknown {
+  if (!(cause instanceof OperatorError) || cause.exit !== 'network') return cause;
+  const what = isAbsent(cause) ? `${uri} has no signed suite ${suite}` : `cannot reach ${uri}`;
+  return new OperatorError({
+    code: isAbsent(cause) ? 'repository.no-suite' : 'repository.unreachable',
+    exit: 'network',
+    message: `${what}: ${cause.message}`,
+    evidence: cause.evidence,
+    fix: cause.fix ?? `check the network, and url and suite of base.repositories[${index}] in the definition`,
+    cause,
+  });
+}
 
 function mirrorError(apt: AptSources, suite: string, url: string, cause: unknown): unknown {
   if (!(cause instanceof OperatorError) || cause.exit !== 'network') return cause;

@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import type { Plan } from '../definition/plan.ts';
-import { IN_OWN_NAMESPACES } from '../host.ts';
+import { repositoryStanzas } from '../definition/repositories.ts';
+import { IN_OWN_NAMESPACES, shellWord } from '../host.ts';
 
 export interface Making {
   readonly plan: Plan;
@@ -9,6 +10,10 @@ export interface Making {
   readonly packages: readonly string[];
   /** The tree of the stage below, a tar file; undefined for the first one. */
   readonly below: string | undefined;
+  /** The stage is thrown away: its tar file holds only the kernel modules that its packages compile. */
+  readonly compiles?: boolean | undefined;
+  /** That tar file, to be added to this stage. */
+  readonly modules?: string | undefined;
 }
 
 /** Where one run of mmdebstrap works and what it leaves. Absolute paths. */
@@ -27,13 +32,14 @@ export interface Places {
  * As root it runs in its own mount and process namespaces: they go when it ends, or is killed at any moment. As an
  * ordinary user mmdebstrap makes its own user namespace.
  */
-export function mmdebstrapArgv({ plan, packages, below }: Making, places: Places, asRoot: boolean): string[] {
+export function mmdebstrapArgv(making: Making, places: Places, asRoot: boolean): string[] {
+  const { plan, packages, below, compiles } = making;
   const hook = (name: string) => path.join(places.recipe, 'hooks', name);
   const command = [
     'mmdebstrap',
     `--mode=${asRoot ? 'root' : 'unshare'}`,
     `--variant=${below === undefined ? 'apt' : 'custom'}`,
-    '--format=tar',
+    `--format=${compiles ? 'null' : 'tar'}`,
     `--architectures=${plan.arch}`,
     `--keyring=${plan.apt.keyring}`,
     // On top of another stage hooks/more installs them.
@@ -42,17 +48,37 @@ export function mmdebstrapArgv({ plan, packages, below }: Making, places: Places
     '--skip=download/empty,essential/unlink,cleanup/apt',
     ...aptOptions(plan).map((option) => `--aptopt=${option}`),
     `--setup-hook=${hook(below === undefined ? 'setup' : 'below')}`,
+    ...(below !== undefined && hasSources(plan) ? [`--setup-hook=${hook('sources')}`] : []),
     `--essential-hook=${hook('essential')}`,
-    ...(below === undefined ? [] : [`--customize-hook=${hook('more')}`]),
-    `--customize-hook=${hook('customize')}`,
+    ...lastHooks(making, places.tar, hook).map((it) => `--customize-hook=${it}`),
     plan.base.suite,
-    places.tar,
+    compiles ? '/dev/null' : places.tar,
     ...sourceLines(plan),
   ];
   if (!asRoot) return command;
   const inTmpfs =
     places.tmpfsBytes === undefined ? [] : [hook('in-tmpfs'), places.work, String(places.tmpfsBytes)];
   return [...IN_OWN_NAMESPACES, ...inTmpfs, ...command];
+}
+
+/** `download` and `tar-in` are mmdebstrap's own: they reach the cache from outside of a user namespace. */
+function lastHooks(
+  { plan, below, compiles, modules }: Making,
+  tar: string,
+  hook: (name: string) => string,
+): string[] {
+  if (below === undefined) return [hook('customize')];
+  if (compiles) return [hook('compile-modules'), `download /modules.tar ${shellWord(tar)}`];
+  return [
+    hook('more'),
+    ...(modules === undefined ? [] : [`tar-in ${shellWord(modules)} /`]),
+    ...(plan.nvidia === undefined ? [] : [hook('nvidia')]),
+    hook('customize'),
+  ];
+}
+
+function hasSources({ apt, nvidia }: Plan): boolean {
+  return apt.repositories.length > 0 || nvidia !== undefined;
 }
 
 interface HookInput extends Pick<Places, 'work' | 'recipe'> {
@@ -67,6 +93,8 @@ export function hookEnvironment({ plan, epoch, packages, below }: Making, given:
       ? {}
       : { CLUSTEROS_BELOW: below, CLUSTEROS_SCRIPT: plan.base.testProfile?.script ?? '' }),
     CLUSTEROS_PACKAGES: packages.join(' '),
+    CLUSTEROS_SOURCES: repositoryStanzas(plan.apt.repositories).join('\n'),
+    CLUSTEROS_NVIDIA: String(plan.nvidia?.branch ?? ''),
     SOURCE_DATE_EPOCH: String(epoch),
     PERL5LIB: path.join(given.recipe, 'hooks'),
     PERL5OPT: '-MLargeCopies',

@@ -43,9 +43,10 @@ export async function packagesTree(plan: Plan, options: PackagesOptions): Promis
     const hit = await options.cache.lookup('packages', stage.key);
     if (hit !== undefined) return { tar: path.join(hit, TAR), cached: true };
     const below = stage.below && (await tree(stage.below)).tar;
-    const { packages } = stage;
+    const modules = stage.modules && (await tree(stage.modules)).tar;
+    const { packages, compiles } = stage;
     const entry = await options.cache.store('packages', stage.key, async (folder, synced) => {
-      const making = make({ plan, epoch, packages, below }, folder, options);
+      const making = make({ plan, epoch, packages, below, modules, compiles }, folder, options);
       // mmdebstrap copies the output of tar into it.
       synced.set(TAR, await syncAndDigestDuring(path.join(folder, TAR), making, true));
     });
@@ -61,6 +62,9 @@ interface Stage {
   /** Installed on top of the stage below. */
   readonly packages: readonly string[];
   readonly below?: Stage;
+  /** See {@link Making}. */
+  readonly modules?: Stage | undefined;
+  readonly compiles?: boolean;
 }
 
 const TAR = 'packages.tar';
@@ -89,7 +93,19 @@ async function stageOf(plan: Plan, archive: ArchiveState): Promise<Stage> {
   const own = plan.packages.filter(isOwn);
   const script = plan.base.testProfile?.script;
   if (own.length === 0 && script === undefined) return { key, packages };
-  return { key: keyOf({ below: key, packages: own, script }), packages: own, below: { key, packages } };
+  const { branch, sources = [] } = plan.nvidia ?? {};
+  const repositories = archive.repositories && {
+    state: archive.repositories,
+    trusted: plan.apt.repositories,
+  };
+  const onTop = (added: readonly string[], more: object): Stage => ({
+    key: keyOf({ below: key, packages: added, script, repositories, branch, ...more }),
+    packages: added,
+    below: { key, packages },
+  });
+  const modules =
+    sources.length === 0 ? undefined : { ...onTop(sources, { compiles: true }), compiles: true };
+  return { ...onTop(own, { modules: modules?.key }), modules };
 }
 
 async function make(making: Making, folder: string, options: PackagesOptions): Promise<void> {
@@ -99,7 +115,9 @@ async function make(making: Making, folder: string, options: PackagesOptions): P
   const debs = path.join(options.cache.folder, 'debs', plan.base.name);
   await files.makeFolder(debs);
   const asRoot = process.getuid?.() === 0;
-  const proxies = await proxy.proxyEnvironment(plan.apt.suites.map(({ uri }) => uri));
+  const proxies = await proxy.proxyEnvironment(
+    [...plan.apt.suites, ...plan.apt.repositories].map(({ uri }) => uri),
+  );
   await withWorkFolder(folder, async (place) => {
     // An ordinary user's subordinate ids may not reach the cache.
     const below = making.below && (asRoot ? making.below : path.join(place.recipe, TAR));
@@ -135,6 +153,7 @@ async function make(making: Making, folder: string, options: PackagesOptions): P
 function stepOf(line: string): string | undefined {
   const step = /^I: (running|installing|extracting|creating|downloading|updating)([^/]*)/.exec(line);
   if (step !== null) return `${step[1]}${step[2]}`.trim();
+  if (/^Building (initial )?module/.test(line)) return 'compiling kernel modules, which takes minutes';
   const unpacking = /^(Unpacking|Setting up) ([a-z0-9.+-]+)/.exec(line);
   if (unpacking !== null) return `${unpacking[1]?.toLowerCase()} ${unpacking[2]}`;
   return /^update-initramfs: Generating/.test(line) ? 'making the initramfs' : undefined;
@@ -164,9 +183,36 @@ function explain(plan: Plan, cause: unknown): unknown {
     return new OperatorError({
       code: 'packages.unknown',
       message: `packages not found in ${plan.base.name}: ${unknown.join('; ')}`,
-      fix: 'correct packages in the definition, or choose another base',
+      fix: `correct packages${plan.nvidia ? ' or nvidia.branch' : ''} in the definition, add base.components or base.repositories, or choose another base`,
       cause,
     });
   }
-  return releaseTrouble(plan.apt, evidence, clock.wallClock()) ?? cause;
+  return addedTrouble(plan, evidence) ?? releaseTrouble(plan.apt, evidence, clock.wallClock()) ?? cause;
+}
+
+/** What is wrong with the definition's repositories, or with NVIDIA's driver. */
+function addedTrouble({ apt, nvidia }: Plan, evidence: string): OperatorError | undefined {
+  const refusals = evidence
+    .split('\n')
+    .filter((line) => /^E: .*(not signed|is expired|not valid yet)/.test(line));
+  const index = apt.repositories.findIndex(({ uri }) => refusals.some((line) => line.includes(uri)));
+  if (index >= 0) {
+    return new OperatorError({
+      code: 'repository.signature',
+      exit: 'network',
+      message: `apt refuses ${apt.repositories[index]?.uri}: it is not signed by the pinned key, or its signature is out of date`,
+      evidence,
+      fix: `check this machine's clock; if the publisher has a new key, verify it and replace base.repositories[${index}].key`,
+    });
+  }
+  const message = /^E: (NVIDIA's driver is inconsistent.*)/m.exec(evidence)?.[1];
+  const isCompiler = nvidia !== undefined && /make\.log|Bad return status for module build/.test(evidence);
+  if (message === undefined && !isCompiler) return undefined;
+  return new OperatorError({
+    code: 'nvidia.driver',
+    exit: 'command',
+    message: message ?? `branch ${nvidia?.branch} of NVIDIA's driver does not compile for this kernel`,
+    evidence,
+    fix: 'choose another nvidia.branch, or a base.snapshot from before the archive changed',
+  });
 }

@@ -19,6 +19,7 @@ const all = {
   home: true,
   jupyterhub: true,
   job_logins: true,
+  nvidia: true,
 };
 
 for (const base of BASE_NAMES)
