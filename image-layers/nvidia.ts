@@ -55,11 +55,8 @@ WantedBy=multi-user.target
 `,
     },
   ],
-  links: [],
-  units: [
-    { unit: 'clusteros-nvidia.service', state: 'enabled', wantedBy: 'multi-user.target' },
-    // One image serves machines with and without a card; on the latter this fails, as does the file below.
-    { unit: 'nvidia-persistenced.service', state: 'masked' },
-  ],
+  // One image serves machines with and without a card. Without one this unit fails, as does the file in `removes`.
+  links: [{ path: '/etc/systemd/system/nvidia-persistenced.service', target: '/dev/null' }],
+  units: [{ unit: 'clusteros-nvidia.service', state: 'enabled', wantedBy: 'multi-user.target' }],
   removes: ['/etc/modules-load.d/nvidia.conf'],
 };
