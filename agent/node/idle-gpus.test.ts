@@ -41,7 +41,7 @@ test('a card without a driver is named, and no other device is', async (t) => {
   );
 });
 
-test('a module that Secure Boot refused is told from a driver that failed', async (t) => {
+test('a module that Secure Boot refused has another code than a driver that failed', async (t) => {
   const codeFor = async (uevent: string, report: string) =>
     (await idleAmong(t, [uevent], { report }))[0]?.code;
   const failed = "modprobe: ERROR: could not insert 'nvidia_current': ";

@@ -187,7 +187,11 @@ test('aliases are resolved, and an alias bomb is refused quickly', () => {
 });
 
 test('a base can be a plain name, and an empty key sets nothing', () => {
-  assert.deepEqual(settingsOf('base: debian-12').base, { name: 'debian-12', components: [], repositories: [] });
+  assert.deepEqual(settingsOf('base: debian-12').base, {
+    name: 'debian-12',
+    components: [],
+    repositories: [],
+  });
   assert.deepEqual(settingsOf('name: a\nnode:\n  mesh:\npackages:\n'), settingsOf('name: a'));
 });
 
