@@ -81,9 +81,9 @@ const CALL = /(?<![\w./-])(?:npx |sudo )*(clusteros-build|node-agent)(?![\w.\-/:
 
 /** Every call in a document, each with whether it is code. */
 function callsIn(text: string): { program: string; line: string; strict: boolean }[] {
-  const blocks = [...text.matchAll(/^```(?:sh|bash|console)?\n([\s\S]*?)^```/gm)].map(
-    ([, code = '']) => code,
-  );
+  const blocks = [...text.matchAll(/^```(\w*)\n([\s\S]*?)^```/gm)]
+    .filter(([, language = '']) => /^(sh|bash|console|)$/.test(language))
+    .map(([, , code = '']) => code);
   const code = blocks.join('\n').replaceAll('\\\n', ' ');
   const rest = text.replace(/^```[\s\S]*?^```/gm, '');
   const spans = [...rest.matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
