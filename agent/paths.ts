@@ -33,6 +33,12 @@ export interface Paths {
   readonly systemAccounts: readonly string[];
   /** nsswitch.conf(5) */
   readonly nameServices: string;
+  /** What systemd-networkd knows of all links together. */
+  readonly networkState: string;
+  /** os-release(5) */
+  readonly osRelease: string;
+  /** systemd starts the machine with no earlier time than this file's. */
+  readonly clockEpoch: string;
   /** What happened, one JSON object a line. */
   readonly events: string;
 }
@@ -74,6 +80,9 @@ export function pathsFrom(environment: Environment): Paths {
     userdb: from('CLUSTEROS_USERDB_DIR', '/etc/userdb'),
     systemAccounts: ['/etc/passwd', '/etc/group'],
     nameServices: '/etc/nsswitch.conf',
+    networkState: '/run/systemd/netif/state',
+    osRelease: '/etc/os-release',
+    clockEpoch: '/usr/lib/clock-epoch',
     events: path.join(state, 'events.jsonl'),
   };
 }

@@ -118,6 +118,8 @@ exec "$@"
     '/usr/lib/grub',
     '/usr/lib/modules',
     '/usr/lib/shim',
+    // The clock is the machine's too: without this program the agent leaves it alone.
+    '/usr/sbin/chronyd',
     '/usr/share/grub',
     '/vmlinuz',
     // Device nodes: a rootless engine cannot unpack them, and every engine makes its own.

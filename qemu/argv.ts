@@ -76,6 +76,10 @@ export interface MachineSpec {
    * deadlines however slow the emulation is, and its time of day falls behind. Source: qemu(1), `-icount`.
    */
   readonly countsInstructions?: boolean | undefined;
+  /** What its battery clock says at each start; the time of this computer when absent. */
+  readonly rtcBase?: Date | undefined;
+  /** The machine has no serial port, as most laptops: its console stays silent. */
+  readonly noSerialPort?: boolean | undefined;
 }
 
 /**
@@ -92,6 +96,7 @@ export function qemuArgv(spec: MachineSpec): string[] {
     ...['-machine', `q35,smm=${spec.flash?.smm ? 'on' : 'off'},vmport=off`],
     ...acceleration(spec.accel),
     ...(spec.accel === 'tcg' && spec.countsInstructions ? ['-icount', 'shift=0'] : []),
+    ...(spec.rtcBase ? ['-rtc', `base=${spec.rtcBase.toISOString().slice(0, 19)}`] : []),
     ...['-smp', String(spec.cpus), '-m', `${spec.memoryMiB}M`],
     // A screen, for screendump; the guest's console is the serial port.
     ...['-device', 'VGA,vgamem_mb=16'],
@@ -144,12 +149,12 @@ function flash(files: FlashFiles | undefined): string[] {
   ];
 }
 
-function channels({ sockets, consoleLog }: MachineSpec): string[] {
+function channels({ sockets, consoleLog, noSerialPort }: MachineSpec): string[] {
   const socket = (id: string, path: string) => `socket,id=${id},path=${quote(path)},server=off`;
   return [
     ...['-chardev', socket('qmp', sockets.qmp), '-mon', 'chardev=qmp,mode=control'],
     ...['-chardev', `${socket('console', sockets.console)},logfile=${quote(consoleLog)},logappend=on`],
-    ...['-serial', 'chardev:console'],
+    ...(noSerialPort ? [] : ['-serial', 'chardev:console']),
     ...['-device', 'virtio-serial-pci', '-chardev', socket('agent', sockets.agent)],
     ...['-device', 'virtserialport,id=agent0,chardev=agent,name=org.qemu.guest_agent.0'],
   ];

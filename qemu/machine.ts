@@ -32,6 +32,8 @@ export interface MachineOptions {
   readonly hotPlaces?: number | undefined;
   /** See {@link MachineSpec.countsInstructions}; default false. */
   readonly countsInstructions?: boolean | undefined;
+  readonly rtcBase?: MachineSpec['rtcBase'];
+  readonly noSerialPort?: MachineSpec['noSerialPort'];
   /** Where the disks live. A private folder that goes with the machine unless given. */
   readonly folder?: string | undefined;
 }
@@ -67,6 +69,8 @@ export async function createMachine(options: MachineOptions): Promise<Machine> {
       throwAway: options.throwAway,
       hotPlaces: options.hotPlaces,
       countsInstructions: options.countsInstructions,
+      rtcBase: options.rtcBase,
+      noSerialPort: options.noSerialPort,
       nics: await Promise.all((options.network ?? []).map((each, index) => nicOf(options.name, each, index))),
       sockets: { qmp: meetings.qmp.path, console: meetings.console.path, agent: meetings.agent.path },
       consoleLog: path.join(folder, 'console.log'),

@@ -11,7 +11,7 @@ const ROOMS = [
   ...['settings', 'agent/config', 'agent/records', 'agent/media', 'agent/host', 'agent/host.ts'],
   // One node: who it is, what its seed says, how it is installed.
   ...['agent/own-record.ts', 'agent/systemd.ts', 'agent/identity', 'agent/seed', 'agent/node'],
-  ...['agent/terminal', 'agent/installer', 'agent/engine'],
+  ...['agent/terminal', 'agent/installer', 'agent/engine', 'agent/time'],
   // One cluster of many nodes.
   ...['agent/etcd', 'agent/genesis', 'agent/gossip', 'agent/timers', 'agent/registry', 'agent/discovery'],
   ...['agent/events', 'agent/admission', 'agent/cluster-key', 'agent/consensus', 'agent/mesh'],

@@ -7,11 +7,14 @@ import { files } from '../host.ts';
 import { readRecord } from '../own-record.ts';
 import { KEYS } from '../records/keys.ts';
 import type { Token } from '../registry/registry.ts';
+import { STEP_MS } from '../time/booted-at.ts';
 
 interface TokenClockDeps {
   readonly etcd: Pick<EtcdClient, 'txn'>;
   readonly state: string;
   readonly wallClock: () => Date;
+  /** See `bootedAtMs`: it moves with each step of the wall clock. */
+  readonly bootedAtMs: () => number;
   /** Monotonic ms. */
   readonly now: () => number;
 }
@@ -44,11 +47,12 @@ export function agedTokens(
  * sight survives restarts, or by the monotonic clock since the agent started. The earliest clock of all voters ends a
  * token; one that is slow or set back cannot prolong it.
  */
-export function tokenClock({ etcd, state, wallClock, now }: TokenClockDeps): Controller {
+export function tokenClock({ etcd, state, wallClock, bootedAtMs, now }: TokenClockDeps): Controller {
   const file = path.join(state, 'tokens-seen.json');
   let seen: FirstSeen | undefined;
   let seenHere: FirstSeen = {};
   let saved = '';
+  let bootedMs = bootedAtMs();
   const ended = new Set<string>();
   return {
     name: 'token-clock',
@@ -60,6 +64,12 @@ export function tokenClock({ etcd, state, wallClock, now }: TokenClockDeps): Con
       const tokens = view.get('registry')?.tokens ?? [];
       if (!identity || identity instanceof AgentError || !voters.includes(identity.id)) return {};
       seen ??= await load(file);
+      // A clock that is set, as chrony does on a node that has just joined, makes no token older.
+      const stepMs = bootedAtMs() - bootedMs;
+      if (Math.abs(stepMs) >= STEP_MS) {
+        seen = Object.fromEntries(Object.entries(seen).map(([id, ms]) => [id, ms + stepMs]));
+        bootedMs += stepMs;
+      }
       const aged = agedTokens(seen, tokens, wallClock().getTime());
       const agedHere = agedTokens(seenHere, tokens, now());
       [seen, seenHere] = [aged.seen, agedHere.seen];

@@ -136,7 +136,7 @@ async function votersOf(t: TestContext) {
   const { etcd, tokens } = station();
   const { id } = await tokens.create({ ttlSeconds: 60, uses: 1 });
   const { paths, put } = makeSandbox(t);
-  const clocks = { wallMs: 1_000, monotonicMs: 0 };
+  const clocks = { wallMs: 1_000, monotonicMs: 0, bootedMs: 0 };
   const resources: Record<string, unknown> = {
     facts: { identity: { id: 'me' } },
     consensus: { voters: ['me'], quorum: true },
@@ -149,6 +149,7 @@ async function votersOf(t: TestContext) {
       tokenClock({
         ...{ etcd, state: paths.state },
         wallClock: () => new Date(clocks.wallMs),
+        bootedAtMs: () => clocks.bootedMs,
         now: () => clocks.monotonicMs,
       }),
     look: (voter: Controller) => voter.reconcile(view, new AbortController().signal),
@@ -181,6 +182,21 @@ test('setting the wall clock back does not extend a token on a running voter', a
   assert.equal(await isExpired(), false);
   clocks.monotonicMs = 65_000;
   await look(running);
+  assert.equal(await isExpired(), true);
+});
+
+test('a wall clock that is set forward expires no token, also after a restart of the agent', async (t) => {
+  const { put, clocks, voter, look, isExpired } = await votersOf(t);
+  put('state/identity.json', '{}');
+  const running = voter();
+  await look(running);
+  clocks.wallMs += 3_600_000;
+  clocks.bootedMs += 3_600_000;
+  await look(running);
+  await look(voter());
+  assert.equal(await isExpired(), false);
+  clocks.wallMs += 60_000;
+  await look(voter());
   assert.equal(await isExpired(), true);
 });
 

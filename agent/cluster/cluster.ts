@@ -41,6 +41,7 @@ import { createRoles } from '../roles/controller.ts';
 import { createGuard } from '../roles/guard.ts';
 import { RESTART_SIGNAL } from '../roles/handover.ts';
 import type { ServiceManager } from '../systemd.ts';
+import { createTime } from '../time/controller.ts';
 import { createClocks } from '../timers/clocks.ts';
 import { createTimers } from '../timers/controller.ts';
 import { installed } from '../workloads/installed.ts';
@@ -239,6 +240,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     ...mesh.controllers,
     createTimers({ client, paths, log }),
     createClocks(client),
+    createTime({ paths, isHalted: () => halted() !== undefined }),
     consensus.controller,
     createRegistry({ client, log }),
     createFirstAccounts({ etcd: client, systemAccounts: paths.systemAccounts, log }),

@@ -18,6 +18,7 @@ import type { Events } from '../events/recorder.ts';
 import { caKeysOf, gossipKeys, keyInForce, keysInUse } from '../identity/key-uses.ts';
 import { fingerprint } from '../identity/keys.ts';
 import type { Log } from '../log.ts';
+import { bootedAtMs } from '../time/booted-at.ts';
 import type { KeyChange } from '../workloads/workload.ts';
 
 interface KeyChangeDeps {
@@ -100,7 +101,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
     mayRestart: () => keys.now()?.next !== undefined || now() - replacedMs < REPLACED_MS,
     controllers: [
       keptEvictionsController({ etcd, state: deps.state, events, wallClock: deps.wallClock }),
-      tokenClock({ etcd, state: deps.state, wallClock: deps.wallClock, now: deps.now }),
+      tokenClock({ etcd, state: deps.state, wallClock: deps.wallClock, bootedAtMs, now: deps.now }),
       rotationController({
         ...common,
         etcd,

@@ -109,7 +109,7 @@ function isOurs(variable: string): boolean {
 /** The environment knows only text; the schema then judges what it became. */
 function coerce(setting: string, text: string): unknown {
   if (
-    ['discovery.join', 'firewall.open', 'firewall.mesh_open'].includes(setting) ||
+    ['discovery.join', 'firewall.open', 'firewall.mesh_open', 'time.servers'].includes(setting) ||
     setting.endsWith('.apart')
   )
     return text.split(/[\s,]+/).filter(Boolean);

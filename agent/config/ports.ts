@@ -84,6 +84,7 @@ export const PORT_SETTINGS = [
 /** Those that nobody can set. */
 const FIXED: readonly Port[] = [
   { port: 22, protocol: 'tcp', audience: 'lan', summary: 'SSH' },
+  { port: 123, protocol: 'udp', audience: 'mesh', summary: 'time (chrony)', boundToMesh: true },
   { port: 5353, protocol: 'udp', audience: 'lan', summary: 'beacons by mDNS' },
 ];
 

@@ -161,6 +161,15 @@ export const settingsSchema = z
           .describe('seconds that a shutdown or reboot waits for jobs and pods'),
       })
       .prefault({}),
+    time: z
+      .strictObject({
+        servers: z
+          .array(z.string().refine(isHost, 'expected a host name or an IP address, without a port'))
+          .max(8)
+          .default([])
+          .describe('NTP servers, instead of those from DHCP and the public ones'),
+      })
+      .prefault({}),
     metrics: z
       .strictObject({
         port: port.default(initialPort('metrics', 'port')).describe('Prometheus metrics, tcp in the mesh'),
@@ -194,6 +203,13 @@ function leavesOf(schema: z.ZodType, path: readonly string[]): SettingField[] {
   const inner = schema instanceof z.ZodPrefault ? (schema.unwrap() as unknown) : schema;
   if (!(inner instanceof z.ZodObject)) return [{ path, schema }];
   return Object.entries(inner.shape).flatMap(([name, leaf]) => leavesOf(leaf as z.ZodType, [...path, name]));
+}
+
+/** A DNS name or an IP address. */
+export function isHost(text: string): boolean {
+  // Digits and dots that are not an address would be looked up by DNS forever.
+  if (/^[\d.]+$/.test(text)) return z.ipv4().safeParse(text).success;
+  return (text.includes(':') ? z.ipv6() : z.hostname()).safeParse(text).success;
 }
 
 function isJoinAddress(text: string): boolean {

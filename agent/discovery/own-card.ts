@@ -12,6 +12,7 @@ import type { Log } from '../log.ts';
 import { conditionOf } from '../node/status.ts';
 import type { Card } from '../records/card.ts';
 import type { SignedCard } from '../records/signed-card.ts';
+import { bootedAtMs, steadyBootedAt } from '../time/booted-at.ts';
 import { CARD_BYTES, makeCard, parseCard } from './card.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
 import { readHostKey } from './host-key.ts';
@@ -120,6 +121,7 @@ export function ownCardController(deps: OwnCardDeps): Controller {
         },
         versions,
         genesis: view.get('consensus')?.genesis,
+        bootedAt: steadyBootedAt(last?.bootedAt, bootedAtMs()),
         hostKey: await readHostKey(deps.hostKeyFile),
       };
       const before = last?.id === identity.id ? last : undefined;

@@ -31,6 +31,8 @@ export interface Resources {
   consensus: Consensus;
   /** The pace of this node. Writer: `timers`. */
   timers: Timers;
+  /** Whether this machine's clock is the cluster's; absent until a majority of the voters has answered. Writer: `clocks`. */
+  clockAgrees: boolean;
   /** The cluster's state in etcd, as last seen by watch. Writer: `registry`. */
   registry: Registry;
   /** The system has the accounts of the registry; absent before, and in a cluster without any. */

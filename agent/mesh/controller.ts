@@ -8,6 +8,7 @@ import { clock, links as gateway, network, udpSend } from '../host.ts';
 import { shortHash } from '../identity/identity.ts';
 import { conditionOf } from '../node/status.ts';
 import { addressKeeper } from './address-keeper.ts';
+import { createClockResets } from './clock-resets.ts';
 import { rangeConflict, rangeFull, unreachablePeers } from './conditions.ts';
 import { type Dump, withRetained } from './config.ts';
 import type { Driver } from './driver.ts';
@@ -55,14 +56,19 @@ export function meshController(
   let wantedBefore: ReadonlyMap<string, string | undefined> = new Map();
   const own = createOwnInterface(wireguard);
   const watch = createPathWatch();
+  const resets = createClockResets();
 
   /** Plan, update WireGuard when needed, and probe silent peers. */
   async function peersFor(node: Node, address: string, view: View, signal: AbortSignal) {
     const { mesh, consensus } = node.settings;
     const nowMs = clock.monotonicMs();
-    const dump = await own.report(node, address, watch.mtu(mesh.mtu), signal);
-    contacts = observe(contacts, dump.peers, nowMs, clock.wallClock().getTime() / 1000);
     const inputs = peerInputs(node, address, view);
+    const { dump, removed } = await resets.apply(
+      inputs.cards,
+      await own.report(node, address, watch.mtu(mesh.mtu), signal),
+      (all, kept) => own.configure(node, all, kept, nowMs, signal),
+    );
+    contacts = observe(contacts, dump.peers, nowMs, clock.wallClock().getTime() / 1000);
     const peers = planPeers({ ...inputs, seen: seenIn(dump, contacts, nowMs), wantedBefore, nowMs });
     const isStarting = nowMs - startedMs < START_MS;
     const forgotten = new Set(inputs.cards.map(({ card }) => card.meshKey));
@@ -72,7 +78,9 @@ export function meshController(
     const configured = retains ? withRetained(peers, dump, forgotten) : peers;
     const untilMs = await own.configure(node, dump, configured, nowMs + pauseMs, signal);
     wantedBefore = new Map(peers.map(({ id, wanted }) => [id, wanted]));
-    const due = planProbes(peers, contacts, nowMs);
+    // A removed peer still uses its old session, until a handshake from here replaces it.
+    const reset = peers.filter(({ publicKey }) => removed.has(publicKey));
+    const due = [...new Set([...reset, ...planProbes(peers, contacts, nowMs)])];
     await udpSend.sendToEach(
       due.map((peer) => ({ address: peer.address, port: DISCARD_PORT })),
       '',

@@ -12,7 +12,7 @@ userdel --force "$CLUSTEROS_USER"
 rm -rf "/home/$CLUSTEROS_USER" /etc/sudoers.d/90-cloud-init-users /etc/*- /etc/.pwd.lock \
   /var/lib/cloud /var/log/cloud-init* /etc/hostname /etc/netplan/50-cloud-init.yaml \
   /etc/systemd/network/10-cloud-init-* /run/systemd/network/10-cloud-init-* \
-  /var/lib/systemd/timers /var/lib/systemd/timesync /var/lib/systemd/linger /var/cache/debconf/tmp.ci \
+  /var/lib/systemd/timers /var/lib/systemd/timesync /var/lib/chrony/* /var/lib/systemd/linger /var/cache/debconf/tmp.ci \
   /etc/.updated /var/.updated
 # As its package has it; cloud-init makes it 0750.
 chmod 0755 /etc/sudoers.d

@@ -4,6 +4,7 @@ import { clock, files, programs } from '../../host.ts';
 import { until } from '../until.ts';
 import type { Role, RoleContext } from '../workload.ts';
 import { answers } from './answers.ts';
+import { createClockSteps } from './clock-steps.ts';
 import { configFile, STATE, slurm, stateFolder } from './commands.ts';
 import { PORTS } from './config.ts';
 import { type Ask, removeDeparted } from './departed.ts';
@@ -52,6 +53,7 @@ export function createSlurmController(): Role {
   let share: number | undefined;
   const configuration = createConfiguration(stateFolder);
   const pause = createKeyPause();
+  let steps = createClockSteps();
   let submitUnlaunched = createSubmitUnlaunched();
 
   /** What others should know of the queue, and what it should know of its nodes. */
@@ -72,6 +74,7 @@ export function createSlurmController(): Role {
       nodes.map(({ name, features }) => `${name} ${features}`).join(),
     );
     await followRegistry(context, ask, nodes);
+    await steps.releaseJobs((...argv) => slurm(argv, { config, signal, timesInSeconds: true }));
     const memory = memoryPerProcessor(nodes);
     if (memory === undefined || memory === share) return;
     configuration.setMemory(memory);
@@ -106,7 +109,7 @@ export function createSlurmController(): Role {
     isUsed: (paths) => hadJobs(stateFolder({ paths })),
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
-      [share, unasked] = [undefined, undefined];
+      [share, unasked, steps] = [undefined, undefined, createClockSteps()];
       [strays, submitUnlaunched] = [createStrays(), createSubmitUnlaunched()];
       // A recovery that was interrupted is not over, even if its holder then stopped in order.
       const crashed = context.restored.kind === 'crash' || (await isLeftToRecover(stateFolder(context)));
@@ -143,7 +146,8 @@ export function createSlurmController(): Role {
     needsAgent: () => crash !== undefined || pause.isDue(),
     keyChanges: pause.hear,
     conditions: configuration.conditions,
-    health: async ({ address = '' }) => pause.isOn() || answers('slurmctld', address, PORTS.controller),
+    health: async ({ address = '' }) =>
+      steps.fault() ?? (pause.isOn() || answers('slurmctld', address, PORTS.controller)),
     startMs: 60_000,
     stopMs: 10_000,
   };

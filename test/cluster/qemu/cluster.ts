@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { files } from '../../../build/host.ts';
+import { clock, files } from '../../../build/host.ts';
 import { createSwitch, type Switch } from '../../../qemu/network.ts';
 import { testImage } from '../../images.ts';
 import type { Capability, Cluster, Machine, MachineOptions } from '../machines.ts';
@@ -11,6 +11,8 @@ export interface QemuOptions extends Pick<QemuMachineOptions, 'seed' | 'hardware
   readonly machines: number;
   /** Our image of Debian 13, built if need be, unless given. It must stay as it is while the machines live. */
   readonly image?: string;
+  /** By how much the battery clock of each machine is ahead, in their order. */
+  readonly clocksAheadMs?: readonly number[];
 }
 
 export interface QemuCluster extends Cluster {
@@ -38,13 +40,15 @@ export async function createQemuCluster(options: QemuOptions): Promise<QemuClust
       throw new Error('a machine under QEMU has its own addresses and the environment of the image');
     }
     const name = wanted.name ?? `n${machines.length + 1}`;
+    const aheadMs = options.clocksAheadMs?.[machines.length];
+    const rtcBase = aheadMs === undefined ? undefined : new Date(clock.wallClock().getTime() + aheadMs);
     const machine = await createQemuMachine({
       name,
       image,
       folder: path.join(folder, name),
       port: await net.plug(name),
       seed: wanted.seed ?? seed,
-      hardware: options.hardware,
+      hardware: { ...options.hardware, rtcBase },
     });
     machines.push(machine);
     return machine;

@@ -24,7 +24,7 @@ export interface QemuMachineOptions {
   readonly folder: string;
   readonly port: { readonly socket: string };
   readonly seed?: Seed | undefined;
-  readonly hardware?: Pick<MachineOptions, 'memoryMiB' | 'countsInstructions'> | undefined;
+  readonly hardware?: Pick<MachineOptions, 'memoryMiB' | 'countsInstructions' | 'rtcBase'> | undefined;
 }
 
 /** The card on the cluster's Ethernet, as QEMU calls it; the first one is user networking. */

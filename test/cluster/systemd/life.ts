@@ -79,7 +79,10 @@ export async function liveThrough<M extends Machine>(
   const next = await leaderAmong(others);
   await holderOf(others, 'page', deadlineMs);
   await write(next, WRITTEN[2]);
-  if (off) assert.ok((await secondsOf(late)) - (await secondsOf(cut)) > 3_000, 'its clock is off still');
+  if (off) {
+    const agree = async () => Math.abs((await secondsOf(late)) - (await secondsOf(cut))) < 600;
+    await eventually('the clocks agree again', agree, { deadlineMs, everyMs: 5_000 });
+  }
   lap('the leader crashed, another leads and holds the role');
 
   await leader.wipe();
