@@ -4,9 +4,10 @@ import * as path from 'node:path';
 import { ROOT } from './installation.mjs';
 import { becomePinnedNode } from './launch.mjs';
 import { ensureNpmPackages } from './npm-packages.mjs';
-import { runMain } from './setup-error.mjs';
+import { runMain, SetupError } from './setup-error.mjs';
 
 await runMain(async () => {
+  requireWorkingDirectory();
   await ensureNpmPackages();
   becomePinnedNode([path.join(ROOT, 'build', 'main.ts'), ...process.argv.slice(2)], {
     // For build/host/command-name.ts.
@@ -14,3 +15,11 @@ await runMain(async () => {
     CLUSTEROS_STARTED_BY: process.execPath,
   });
 });
+
+function requireWorkingDirectory() {
+  try {
+    process.cwd();
+  } catch {
+    throw new SetupError('the current folder no longer exists', { fix: 'cd' });
+  }
+}

@@ -10,6 +10,7 @@ export const clock: Layer = {
   name: 'clock',
   summary: 'time synchronisation',
   packages: { all: ['chrony'] },
+  programs: ['chronyd'],
   files: [
     {
       path: '/etc/chrony/chrony.conf',

@@ -52,7 +52,7 @@ says_nothing() {
 begins_with() { [ -f "$1" ] && IFS= read -r line <"$1" && [ "$line" = "$2" ]; }
 has_files() { set -- /etc/netplan/*.yaml && [ -e "$1" ]; }
 # Whole or not at all.
-put() { cat >"$1.new" && sync "$1.new" && mv "$1.new" "$1"; }
+put() { cat >"$1.new" && sync -d "$1.new" && mv "$1.new" "$1"; }
 refuse() {
   printf '%s\\n' "$@" | grep . >$refused
   sed 's/^/clusteros: refused: /' $refused >&2

@@ -40,7 +40,7 @@ function parse(text: string): Ip | undefined {
 /** Is it in the network of the address with that many bits? */
 export function sameNetwork(one: string, other: string, prefix: number): boolean {
   const [a, b] = [parseIp(one), parseIp(other)];
-  if (a === undefined || b === undefined || a.family !== b.family) return false;
+  if (a === undefined || b === undefined || a.family !== b.family || !Number.isInteger(prefix)) return false;
   const shift = BigInt(Math.max(0, bitsOf(one) - prefix));
   return a.value >> shift === b.value >> shift;
 }

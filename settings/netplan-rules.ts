@@ -86,7 +86,12 @@ function gatewayMistakes(device: Device): Mistake[] {
   const direct = routes.filter(({ via }) => via === undefined).map(({ to }) => String(to));
   const networks = [...addressesOf(device), ...direct];
   // A VRF has the networks of its members.
-  const isUnknown = device.kind === 'vrfs' || keys.dhcp4 === true || keys.dhcp6 === true;
+  const isUnknown =
+    device.kind === 'vrfs' ||
+    keys.dhcp4 === true ||
+    keys.dhcp6 === true ||
+    // Such an address is a mistake of its own.
+    addressesOf(device).some((it) => !/\/\d+$/.test(it));
   const reaches = (via: unknown) =>
     typeof via !== 'string' || via.includes(':') || isUnknown || networks.some((it) => holds(it, via));
   const text = 'expected an address in a network of this interface, or a route with on-link: true';

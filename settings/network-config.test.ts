@@ -146,3 +146,13 @@ test('a network or route that overlaps the mesh, or the ranges of k3s with that 
   assert.equal(typeof defined(lan('10.43.0.9/24')), 'object');
   assert.match(String(defined(lan('10.43.0.9/24'), 'layers: {k3s: true}')), /Kubernetes' services/);
 });
+
+test('a dotted netmask beside a gateway is one mistake, with its line', () => {
+  const address = 'ethernets:\n  eth1:\n    addresses: [172.19.1.34/255.255.255.0]\n    gateway4: 172.19.1.1';
+  assert.match(String(defined(address)), /^6\b[^\n]*with its prefix[^\n]*$/);
+  const route = {
+    addresses: ['172.19.1.34/24'],
+    routes: [{ to: '0.0.0.0/0.0.0.0', via: '172.19.1.1' }, { to: '10.1.0.0/255.255.0.0' }],
+  };
+  assert.match(one(route), /routes\[0\]\.to/);
+});

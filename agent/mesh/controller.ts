@@ -78,14 +78,7 @@ export function meshController(
     const configured = retains ? withRetained(peers, dump, forgotten) : peers;
     const untilMs = await own.configure(node, dump, configured, nowMs + pauseMs, signal);
     wantedBefore = new Map(peers.map(({ id, wanted }) => [id, wanted]));
-    // A removed peer still uses its old session, until a handshake from here replaces it.
-    const reset = peers.filter(({ publicKey }) => removed.has(publicKey));
-    const due = [...new Set([...reset, ...planProbes(peers, contacts, nowMs)])];
-    await udpSend.sendToEach(
-      due.map((peer) => ({ address: peer.address, port: DISCARD_PORT })),
-      '',
-    );
-    contacts = probed(contacts, due, nowMs);
+    contacts = await probe(peers, removed, contacts, nowMs);
     const ports = new Map(inputs.cards.map(({ card }) => [card.id, card.ports.etcd]));
     await watch.update({
       address,
@@ -189,4 +182,21 @@ function describe(
       handshakeAge: ageClass(contacts.get(peer.publicKey), nowMs),
     })),
   };
+}
+
+/** Have WireGuard shake hands with silent peers. @param removed public keys of peers that were added again */
+async function probe(
+  peers: ReturnType<typeof planPeers>,
+  removed: ReadonlySet<string>,
+  contacts: Contacts,
+  nowMs: number,
+): Promise<Contacts> {
+  // A removed peer still uses its old session, until a handshake from here replaces it.
+  const reset = peers.filter(({ publicKey }) => removed.has(publicKey));
+  const due = [...new Set([...reset, ...planProbes(peers, contacts, nowMs)])];
+  await udpSend.sendToEach(
+    due.map((peer) => ({ address: peer.address, port: DISCARD_PORT })),
+    '',
+  );
+  return probed(contacts, due, nowMs);
 }

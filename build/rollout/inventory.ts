@@ -205,7 +205,7 @@ function listedTwice(listed: readonly Listed[]): InventoryMistake[] {
   return listed.flatMap(({ machine: { name, host, port, jump }, origin }) => {
     const address = JSON.stringify([host.toLowerCase(), port, jump]);
     const text = seen.has(address)
-      ? `${host} is listed twice`
+      ? `${host} is listed twice${name === host ? '' : `, again as ${name}`}`
       : seen.has(name)
         ? `the name ${name} is used twice`
         : undefined;

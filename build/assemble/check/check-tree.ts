@@ -35,7 +35,8 @@ export async function checkTree(plan: Checked, root: Root): Promise<void> {
 async function faultsOf(plan: Checked, root: Root): Promise<TreeFault[]> {
   const image = imageFiles(root.tree);
   const layers = layersAsBuilt(plan);
-  const faults = [...(await orderFaults(image, 'the system')), ...programFaults(image, layers)];
+  const removed = plan.layers.flatMap(({ removes }) => removes);
+  const faults = [...(await orderFaults(image, 'the system')), ...programFaults(image, layers, removed)];
   if (layers.some(({ name }) => name === 'slurm')) {
     const version = root.packages.find(({ name }) => name === 'slurm-client')?.version;
     faults.push(...(await slurmFaults(image, version ?? 'in the image')));

@@ -9,15 +9,18 @@ const PATH = PROGRAM_ENVIRONMENT.PATH.split(':');
 /** Called only on a file system that the operator adds, together with its package: docs/home.md. */
 const OPTIONAL = ['btrfs'];
 
+/** @param removed by a layer, on purpose: a container has no chronyd */
 export function programFaults(
   image: ImageFiles,
   layers: readonly Pick<Layer, 'name' | 'files' | 'programs'>[],
+  removed: readonly string[] = [],
 ): TreeFault[] {
   const needed = layers.flatMap(({ name, files, programs = [] }) => [
     ...files.flatMap((file) => callsOf(file).map(([program]) => ({ program, caller: file.path }))),
     ...programs.map((program) => ({ program, caller: `the layer ${name}` })),
   ]);
   return [...Map.groupBy(needed, ({ program }) => program)]
+    .filter(([program]) => !placesOf(program).some((place) => removed.includes(place)))
     .filter(([program]) => !OPTIONAL.includes(program) && findProgram(image, program) === undefined)
     .map(([program, [first]]) => {
       const place = placesOf(program).find((file) => image.lstat(file) !== undefined);
