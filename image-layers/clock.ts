@@ -42,6 +42,8 @@ StartLimitIntervalSec=0
 [Service]
 Restart=on-failure
 RestartSec=10
+# As much as the agent has: a clock that is corrected late keeps jobs from the node.
+CPUWeight=500
 `,
     },
     {

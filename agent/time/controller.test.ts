@@ -74,7 +74,7 @@ test('the voters stay sources while none answers, and go when the node leaves', 
 
 test('a chrony that does not start is reported and retried', async (t) => {
   const { node, pass } = nodeIn(t);
-  node.refusal = 'Job for chrony.service failed';
+  node.refusal = 'Unit chrony.service is masked.';
   const [found] = (await pass()).conditions ?? [];
   assert.deepEqual([found?.code, found?.evidence], ['clock.no-chrony', node.refusal]);
   node.refusal = undefined;

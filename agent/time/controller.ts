@@ -16,7 +16,7 @@ interface TimeDeps {
 interface Chrony {
   /** Undefined where it is not installed. */
   version(): Promise<string | undefined>;
-  /** @returns why it did not start */
+  /** @returns why systemd refused */
   restart(): Promise<string | undefined>;
 }
 
@@ -32,7 +32,8 @@ const FILE_BYTES = 64 * 1024;
 const SYSTEM_CHRONY: Chrony = {
   version: async () => (children.programExists(CHRONYD) ? programs.runOk([CHRONYD, '--version']) : undefined),
   async restart() {
-    const argv = ['/usr/bin/systemctl', 'restart', 'chrony.service'] as const;
+    // On a busy machine its start can outlast a pass. systemd retries one that fails.
+    const argv = ['/usr/bin/systemctl', '--no-block', 'restart', 'chrony.service'] as const;
     const { code, stderr } = await programs.run(argv, { timeoutMs: 50_000 });
     return code === 0 ? undefined : stderr.trim().slice(-300);
   },
@@ -104,7 +105,8 @@ function meshTimeIn(view: View): MeshTime | undefined {
   const voters = (view.get('consensus')?.endpoints ?? []).flatMap((url) => URL.parse(url)?.hostname ?? []);
   if (range === undefined || address === undefined || peers.length === 0 || voters.length === 0)
     return undefined;
-  return { address, range, voters, agrees: view.get('clockAgrees') ?? false };
+  const agrees = view.get('clockAgrees');
+  return agrees === undefined ? undefined : { address, range, voters, agrees };
 }
 
 async function textOf(file: string): Promise<string> {
