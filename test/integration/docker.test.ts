@@ -203,15 +203,10 @@ describe('the quick cluster under Docker', () => {
       const { failed, checks } = JSON.parse(stdout);
       assert.equal(failed, 1);
       const { id, reason, next } = checks.find(({ result }: CheckView) => result === 'failed');
-      assert.deepEqual(
-        [id, reason, next],
-        [
-          'identity.node5',
-          'the container is exited',
-          `npx clusteros-build cluster start --name ${NAME} node5`,
-        ],
-      );
-      await clusteros('start', 'node5');
+      assert.deepEqual([id, reason], ['identity.node5', 'the container is exited']);
+      // Outside the clone npx would ask the registry: the hint has the path, and works as it is.
+      assert.match(next, new RegExp(`/bin/clusteros-build\\.mjs'? cluster start --name ${NAME} node5$`));
+      await run(['sh', '-c', next], { ...at(), timeoutMs: COMMAND_MS });
       await settled(cluster.machines, IN_TIME);
     });
   });
