@@ -132,17 +132,19 @@ test("what Debian 12's netplan lacks is refused for that base only", () => {
   assert.equal(typeof defined(RACK, 'base: debian-12'), 'object');
 });
 
-test('a network or route that overlaps the mesh, or the ranges of k3s with that layer, is refused', () => {
+test('an address or route inside a range of the mesh, or of k3s with that layer, is refused', () => {
   const lan = (address: string) => `ethernets: {e: {addresses: [${address}]}}`;
   assert.match(
-    String(defined(lan('10.40.0.9/13'))),
-    /^4: 10.40.0.9\/13 overlaps the mesh's range 10.42.0.0\/16; set/,
+    String(defined(lan('10.42.0.9/13'))),
+    /^4: 10.42.0.9\/13 overlaps the mesh's range 10.42.0.0\/16; set/,
   );
   assert.match(
     String(defined('ethernets: {e: {routes: [{to: 10.42.7.0/24}]}}')),
     /^4: 10.42.7.0\/24 overlaps/,
   );
-  assert.equal(typeof defined(lan('10.40.0.9/13'), 'node: {mesh: {range: 172.20.0.0/16}}'), 'object');
+  assert.equal(typeof defined(lan('10.40.0.9/13')), 'object');
+  assert.equal(typeof defined('ethernets: {e: {routes: [{to: 10.0.0.0/8}]}}'), 'object');
+  assert.equal(typeof defined(lan('10.42.0.9/13'), 'node: {mesh: {range: 172.20.0.0/16}}'), 'object');
   assert.equal(typeof defined(lan('10.43.0.9/24')), 'object');
   assert.match(String(defined(lan('10.43.0.9/24'), 'layers: {k3s: true}')), /Kubernetes' services/);
 });

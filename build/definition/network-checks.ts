@@ -32,7 +32,8 @@ function overlapMistakes(device: Device, document: unknown): Mistake[] {
     }),
   ];
   return used.flatMap(({ path, network }) => {
-    const found = overlapped(network, ranges);
+    // A wider network, such as 10.0.0.0/8, works for all other hosts: the node reports it.
+    const found = overlapped(network.replace(/\/.*/, ''), ranges);
     return found === undefined
       ? []
       : [{ path, text: `${network} overlaps ${found.name} ${found.range}; ${found.fix}` }];
