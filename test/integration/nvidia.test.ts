@@ -16,7 +16,7 @@ echo pci:v000010DEd00001EB8sv000010DEsd000012A2bc03sc02i00 >/run/pci/0000:3b:00.
 printf 'PCI_CLASS=30200\\nPCI_ID=10DE:1EB8\\n' >/run/pci/0000:3b:00.0/uevent
 mount --bind /run/pci /sys/bus/pci/devices
 systemctl restart clusteros-nvidia node-agent`;
-const LEFTOVERS = `find / -xdev \\( -name 'mok.*' -o -name dkms -type f -o -name gcc -type f -o -path '/usr/src/*' \\) -print
+const LEFTOVERS = `find / -xdev \\( -name 'mok.*' -o -path '*bin/dkms' -o -path '*bin/*gcc*' -o -path '/usr/src/*' \\) -print
 modinfo --field signer /usr/lib/modules/*/updates/dkms/*`;
 
 describe('an image with the layer nvidia', {
