@@ -25,5 +25,7 @@ test('wg reads a configuration larger than a pipe by name, and its answer comes 
 });
 
 test('a missing wg is reported with its package', async () => {
-  await assert.rejects(wg([], { environment: { PATH: '/nowhere' } }), { code: 'mesh.missing' });
+  // Often enough to lose a race between the shell and the readers of its pipes.
+  for (let round = 0; round < 30; round += 1)
+    await assert.rejects(wg([], { environment: { PATH: '/nowhere' } }), { code: 'mesh.missing' });
 });

@@ -7,8 +7,11 @@ import { programs } from '../host.ts';
 import { missing } from './interface.ts';
 
 const WG_MS = 10_000;
-/** wg takes the place of the shell, so that a time limit ends wg itself. */
-const THROUGH_PIPES = 'exec wg "$@" < <(exec cat) 2> >(exec cat >&2) > >(exec cat)';
+/**
+ * wg takes the place of the shell, so that a time limit ends wg itself. The readers do not depend on the PATH: without
+ * them the shell would die of SIGPIPE while it reports a missing wg.
+ */
+const THROUGH_PIPES = 'exec wg "$@" < <(exec /bin/cat) 2> >(exec /bin/cat >&2) > >(exec /bin/cat)';
 /** The shell's exit codes for a program that it may not execute, or does not find. */
 const NOT_STARTED = [126, 127];
 
