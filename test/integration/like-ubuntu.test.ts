@@ -66,7 +66,9 @@ async function probe(t: TestContext, profile: string, probes: Probes): Promise<v
   await run(cli('init'), { cwd });
   const { image } = await build(profile, 'qcow2', cwd);
   const script = `${Object.keys(probes).join('; ')}; true`;
-  const { stdout } = await run(cli('boot', '--image', image, '--run', script), { cwd, timeoutMs: LIMIT_MS });
+  const boot = cli('boot', '--image', image, '--run', script);
+  const { stdout, stderr } = await run(boot, { cwd, timeoutMs: LIMIT_MS });
+  t.diagnostic(stderr);
   assert.deepEqual(stdout.trim().split('\n'), Object.values(probes));
 }
 
