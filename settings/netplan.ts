@@ -38,6 +38,8 @@ const LACKING: ReadonlyMap<unknown, string> = new Map([
 export function saidOfNetplan(mistake: Mistake): Mistake {
   const lacking = mistake.text.startsWith('expected never') ? LACKING.get(mistake.path.at(-1)) : undefined;
   if (lacking !== undefined) return { path: mistake.path, text: lacking };
+  if (mistake.path.at(-1) === 'version' && mistake.text === 'expected 2, found 1')
+    return { ...mistake, text: `${mistake.text}; version 1 goes into the file network-config of a seed` };
   // An interface has some fifty keys.
   if (mistake.text.startsWith('unknown key') && mistake.text.length > 200)
     return {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { seedFiles } from '../../firstboot/seed.ts';
 import { SEED_INTENT, writeVolume } from '../../firstboot/volume.ts';
 import { encodingOf } from '../../settings/text.ts';
@@ -98,7 +99,9 @@ async function initialise(folder: string, force: boolean, signal?: AbortSignal):
       made.push(key);
       written.push(key);
     }
-    const schemaPath = path.relative(folder, SCHEMA_FILE);
+    const near = path.relative(folder, SCHEMA_FILE);
+    // Editors read the path up to the first blank.
+    const schemaPath = /\s/.test(near) ? pathToFileURL(SCHEMA_FILE).href : near;
     const text = definitionTemplate(nameFrom(folder), schemaPath);
     await writeOutput(definition, text, { what: 'the definition', force });
     written.push(definition);
@@ -121,7 +124,7 @@ async function standsInTheWay(seed: string): Promise<string | undefined> {
     return undefined;
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    return `${error.message}. It was kept; to replace it: clusteros-build seed --format fat --force`;
+    return `${error.message}. It was kept; to replace it: ${COMMAND} seed --format fat --force`;
   }
 }
 
@@ -147,7 +150,7 @@ async function writeSeed(
     return undefined;
   } catch (error) {
     if (!(error instanceof OperatorError) || error.code !== 'program.missing') throw error;
-    return `${error.message}; run clusteros-build doctor --fix, then clusteros-build seed --format fat`;
+    return `${error.message}; run ${COMMAND} doctor --fix, then ${COMMAND} seed --format fat`;
   }
 }
 

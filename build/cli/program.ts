@@ -24,6 +24,7 @@ import { registerImage } from './image.ts';
 import { registerInit } from './init.ts';
 import { listenForStop } from './interrupt.ts';
 import { registerSignKey } from './key.ts';
+import { withManual } from './manual-place.ts';
 import { registerPlan } from './plan.ts';
 import { registerCompletion, registerManual } from './reference.ts';
 import { registerRelease } from './release.ts';
@@ -89,7 +90,7 @@ export async function runProgram(args: readonly string[], output: Output = termi
     const error = errorOf(thrown, stop.signal);
     if (error === undefined) return EXIT_CODES.ok.code;
     if (wantsJson(args)) output.stdout(`${JSON.stringify({ event: 'error', error: errorAsJson(error) })}\n`);
-    else output.stderr(`${describeError(error)}\n`);
+    else output.stderr(`${withManual(describeError(error))}\n`);
     return exitCodeOf(error);
   } finally {
     stop.end();
@@ -138,7 +139,11 @@ export function makeProgram(
     )
     .helpOption('-h, --help', 'show help')
     .configureHelp({ showGlobalOptions: true })
-    .configureOutput({ writeOut: output.stdout, writeErr: output.stderr, outputError: () => {} })
+    .configureOutput({
+      writeOut: (help) => output.stdout(withManual(help)),
+      writeErr: output.stderr,
+      outputError: () => {},
+    })
     .exitOverride()
     .addHelpText('after', helpEpilogue());
   const context: Context = {

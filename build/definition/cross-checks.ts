@@ -16,7 +16,7 @@ export function crossChecks(document: unknown): Mistake[] {
     ...seedNetworkMistakes(document),
     ...layerMistakes(document),
     ...homeMistakes(document),
-    ...notebookMistakes(document),
+    ...idleMistakes(document),
     ...k3sMistakes(document),
     ...archiveMistakes(document),
     ...fileMistakes(document),
@@ -80,11 +80,13 @@ function homeMistakes(document: unknown): Mistake[] {
 }
 
 /** Settings that would have no effect without their layer. */
-function notebookMistakes(document: unknown): Mistake[] {
+function idleMistakes(document: unknown): Mistake[] {
   const needs = [
     { path: ['node', 'expose', 'jupyter'], layer: 'jupyterhub' },
     { path: ['environments'], layer: 'jupyterhub' },
     { path: ['node', 'workloads', 'jupyterhub', 'images'], layer: 'k3s' },
+    // The choice of a driver may stay while its layer is switched off.
+    ...(valueAt(document, ['layers', 'nvidia']) === false ? [] : [{ path: ['nvidia'], layer: 'nvidia' }]),
   ];
   const isSet = (value: unknown) => typeof value === 'number' || Object.keys(value ?? {}).length > 0;
   return needs

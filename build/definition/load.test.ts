@@ -152,6 +152,8 @@ for (const [name, text, expected] of [
     /layers: {home: true} too/,
   ],
   ['notebooks without the layer', 'node: {expose: {jupyter: 443}}', /layers: {jupyterhub: true} too/],
+  ['a driver without the layer', 'nvidia: {branch: 535}', /layers: {nvidia: true} too/],
+  ['a network of version 1', 'seed: {network: {version: 1}}', /version 1 goes into the file network-config/],
   ['notebooks without SLURM', 'layers: {jupyterhub: true, slurm: false}', /without the layer slurm or k3s/],
   ['images without k3s', 'images: [app.tar]', /expected layers: {k3s: true} too/],
   ['an image that is no archive', 'layers: {k3s: true}\nimages: [app.img]', /name ends in .tar, .tar.gz/],

@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import type { RetryHandler } from 'undici';
 import { OperatorError } from '../errors.ts';
 import { pause } from './clock.ts';
+import { COMMAND } from './command-name.ts';
 import { freeBytes, openFile, storageError } from './files.ts';
 import { fetchWith } from './network.ts';
 
@@ -85,6 +86,6 @@ async function assertRoom(folder: string, bytes: number): Promise<void> {
     code: 'disk.full',
     exit: 'storage',
     message: `a file of ${needed} MiB does not fit into ${folder}: ${present} MiB are free`,
-    fix: 'free some space (clusteros-build cache prune), or set CLUSTEROS_CACHE to a folder on another disk',
+    fix: `free some space (${COMMAND} cache prune), or set CLUSTEROS_CACHE to a folder on another disk`,
   });
 }

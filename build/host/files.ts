@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { OperatorError } from '../errors.ts';
+import { COMMAND } from './command-name.ts';
 
 /** The text of a file. @throws OperatorError `file.unreadable` with the reason of the system. */
 export async function readText(file: string): Promise<string> {
@@ -199,11 +200,11 @@ const STORAGE_REASONS: Readonly<Record<string, { reason: string; fix?: string }>
   EISDIR: { reason: 'it is a folder' },
   ENOSPC: {
     reason: 'no space left on the disk',
-    fix: 'free some space (clusteros-build cache prune) or choose another folder',
+    fix: `free some space (${COMMAND} cache prune) or choose another folder`,
   },
   EDQUOT: {
     reason: 'the disk quota is used up',
-    fix: 'free some space (clusteros-build cache prune) or choose another folder',
+    fix: `free some space (${COMMAND} cache prune) or choose another folder`,
   },
   ELOOP: { reason: 'symbolic links form a loop', fix: 'remove the link, or name the file itself' },
   ENAMETOOLONG: { reason: 'the name is too long', fix: 'name the file, not what is in it' },

@@ -54,7 +54,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
       exit: 'storage',
       message: `no space left on the disk: ${argv[0]} could not write`,
       evidence,
-      fix: 'free some space (clusteros-build cache prune), or choose a larger disk: --output, CLUSTEROS_CACHE, TMPDIR',
+      fix: `free some space (${COMMAND} cache prune), or choose a larger disk: --output, CLUSTEROS_CACHE, TMPDIR`,
     });
   }
   throw new OperatorError({

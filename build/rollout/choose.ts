@@ -12,6 +12,9 @@ export interface Choice {
   readonly where?: string | undefined;
 }
 
+/** `web:!db`, `web:&rack`, `!db`, `~regex` and `web*`. */
+const ANSIBLE_PATTERN = /^[!&~]|:[!&~]|\*/;
+
 /** The machines that are meant, in the order of the inventory. Pure. @throws OperatorError `machines.invalid`, `machines.unknown`, `machines.none` */
 export function chooseMachines(
   machines: readonly Machine[],
@@ -58,6 +61,8 @@ export function namesIn(lists: readonly string[], where: string): ReadonlySet<st
   let count = 0;
   const words = items.flatMap((item) => {
     const pasted = pastedIn(item);
+    if (ANSIBLE_PATTERN.test(item))
+      throw invalid(item, "Ansible's patterns are not taken; use commas, and --where for labels");
     const list = pasted === undefined ? hostList(item) : `it has ${pasted}`;
     if (typeof list === 'string') throw invalid(item, list);
     count += list.count;

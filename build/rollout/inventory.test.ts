@@ -112,3 +112,8 @@ test('--only refuses a range that has no hosts, instead of choosing fewer machin
   for (const only of ['big,node-[2-1]', '', 'node-[1\u20132]'])
     assert.throws(() => chooseMachines(machines, { only: [only] }), { code: 'machines.invalid' });
 });
+
+test("--only names Ansible's patterns, which it does not take", () => {
+  for (const only of ['rack:!big', 'rack,!big', 'rack:&big', 'node-*', '~node'])
+    assert.throws(() => chooseMachines(machinesOf(LAB), { only: [only] }), /Ansible's patterns/);
+});
