@@ -18,6 +18,7 @@ test('a public key is the same however it was saved, and nothing else is taken f
     text,
     gpg(['--export']),
     `\uFEFF${text.replaceAll('\n', '\r\n')}`,
+    text.replaceAll('\n', '\r').replaceAll(' ', '\u00a0'),
     Buffer.from(`\uFEFF${text}`, 'utf16le'),
     `pub ed25519\n\n${text.replace('\n', '\nComment: a key\n').replaceAll(/^/gm, '  ')}`,
   ]) {

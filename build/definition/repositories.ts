@@ -83,7 +83,9 @@ function isFlat(suite: string): boolean {
 
 /** One form for a key however it was saved; undefined for anything else, such as a private key or a web page. */
 function armoured(bytes: Uint8Array): string | undefined {
-  const text = (readText(bytes).text ?? '').replaceAll(/[ \t]*\r?\n[ \t]*/g, '\n');
+  const text = (readText(bytes).text ?? '')
+    .replaceAll('\u00a0', ' ')
+    .replaceAll(/[ \t]*(?:\r\n?|\n)[ \t]*/g, '\n');
   const blocks = [...text.matchAll(ARMOURED)].map(([, body = '']) => Buffer.from(body, 'base64'));
   const packets = Buffer.concat(blocks.length > 0 ? blocks : [bytes]);
   if (!PUBLIC_KEY.includes(packets[0] ?? 0)) return undefined;
