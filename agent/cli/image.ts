@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
+import { ORDER_MS } from '../api/client.ts';
 import { AgentError } from '../errors.ts';
 import { fileStream, files, programs } from '../host.ts';
-import { QUORUM_MS } from '../orders/operations.ts';
 import { table } from '../terminal/table.ts';
 import { K3S } from '../workloads/k3s/config.ts';
 import { type Archive, archiveName, fileOf, imagesFolder } from '../workloads/k3s/images/archives.ts';
@@ -41,7 +41,7 @@ export async function imageList(context: Context, options: Options): Promise<voi
   const document = await askAgent<{ archives: readonly (Archive & { name: string })[] }>(
     context,
     '/v1/images',
-    QUORUM_MS,
+    ORDER_MS,
   );
   printResult(context, options, document, ({ archives }) =>
     archives.length === 0

@@ -1,12 +1,12 @@
 import * as path from 'node:path';
 import type { TokenView } from '../admission/wishes.ts';
-import { ask } from '../api/client.ts';
+import { ask, ORDER_MS } from '../api/client.ts';
 import type { MemberView } from '../api/view.ts';
 import type { Done } from '../engine/done.ts';
 import { AgentError } from '../errors.ts';
 import { clock, fileStream, files } from '../host.ts';
 import { findMember } from '../orders/find-node.ts';
-import { QUORUM_MS, type RecoverWish } from '../orders/operations.ts';
+import type { RecoverWish } from '../orders/operations.ts';
 import { confirm, isYes } from '../terminal/confirm.ts';
 import { printable } from '../terminal/table.ts';
 import { letJobsEnd } from './await-jobs.ts';
@@ -74,7 +74,7 @@ export async function evict(context: Context, options: EvictOptions, [node = '']
 
 /** Anyone with a token that the node may have read can join. */
 async function offerToRevoke(context: Context): Promise<boolean> {
-  const { tokens } = await askAgent<{ tokens: readonly TokenView[] }>(context, '/v1/tokens', QUORUM_MS);
+  const { tokens } = await askAgent<{ tokens: readonly TokenView[] }>(context, '/v1/tokens', ORDER_MS);
   const live = tokens.filter(({ expired, usesLeft }) => !expired && usesLeft > 0);
   if (live.length === 0) return false;
   const list = tokenTable(live, clock.wallClock()).join('\n');

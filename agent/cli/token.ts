@@ -1,9 +1,9 @@
 import { type CreatedToken, TOKEN_LIMITS, type TokenView } from '../admission/wishes.ts';
+import { ORDER_MS } from '../api/client.ts';
 import { parseDuration } from '../api/since.ts';
 import type { Done } from '../engine/done.ts';
 import { AgentError } from '../errors.ts';
 import { clock } from '../host.ts';
-import { QUORUM_MS } from '../orders/operations.ts';
 import { table } from '../terminal/table.ts';
 import { askAgent, type Context, type Options, orderAgent, printResult } from './context.ts';
 import { warnOfGit } from './out-of-git.ts';
@@ -54,7 +54,7 @@ function lifetime(text: string): number {
 }
 
 export async function tokenList(context: Context, options: Options): Promise<void> {
-  const document = await askAgent<{ tokens: readonly TokenView[] }>(context, '/v1/tokens', QUORUM_MS);
+  const document = await askAgent<{ tokens: readonly TokenView[] }>(context, '/v1/tokens', ORDER_MS);
   printResult(context, options, document, ({ tokens }) =>
     tokens.length === 0 ? 'no tokens' : tokenTable(tokens, clock.wallClock()).join('\n'),
   );

@@ -8,7 +8,7 @@ import type { ApiParts } from '../api/routes.ts';
 import type { ClusterView } from '../api/view.ts';
 import { clusterKeyController } from '../cluster-key/controller.ts';
 import { createKeyHolder } from '../cluster-key/held-keys.ts';
-import { stepOf, USUAL } from '../config/steps.ts';
+import { quorumMsOf, stepOf, USUAL } from '../config/steps.ts';
 import { createConsensus } from '../consensus/consensus.ts';
 import { createDiscovery } from '../discovery/discovery.ts';
 import { ownCardOf } from '../discovery/own-card.ts';
@@ -31,6 +31,7 @@ import { createEvery } from '../node-workloads/every.ts';
 import { createDeparture, type Departure } from '../orders/departure.ts';
 import { createEviction } from '../orders/eviction.ts';
 import { createOrders } from '../orders/orders.ts';
+import { createPatientClient } from '../orders/patient-client.ts';
 import type { Environment, Paths } from '../paths.ts';
 import { createClusterClient } from '../registry/client.ts';
 import { createRegistry } from '../registry/controller.ts';
@@ -171,7 +172,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const slurm = createSlurmOrders({ paths, channel: discovery.channel, get: store.get });
   const keep = createKeep(client);
   const snapshots = createKubeSnapshots({ paths, channel: discovery.channel, get: store.get, log });
-  const k3s = createK3sOrders({ paths, get: store.get, keep, ask, snapshots });
+  const patient = createPatientClient(client, () => quorumMsOf(pace()));
+  const k3s = createK3sOrders({ paths, get: store.get, keep: createKeep(patient), ask, snapshots });
   const every = createEvery({
     units,
     selfArgv: processes.selfArgv(),
@@ -257,7 +259,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   };
   const operations = createOrders({
     ...{ store, paths, log, consensus, keys, departure, joinsChanged, again, slurm, k3s, pace },
-    etcd: client,
+    etcd: patient,
     drain: () => every.drain(stop),
     forceLeave: gossip.evict,
     logout: createLogout({ channel: discovery.channel, get: store.get, isOpen: accounts.isOpen }),

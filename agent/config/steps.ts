@@ -61,6 +61,14 @@ export function stepOf(name: StepName): Step {
   return found;
 }
 
+/**
+ * How long an operator's command waits for an etcd that restarts or elects a leader. A follower waits for up to twice
+ * the election timeout before it stands, and a restart may be for the next slower step.
+ */
+export function quorumMsOf({ electionMs }: Step): number {
+  return Math.max(20_000, 4 * electionMs);
+}
+
 export function steps(): readonly Step[] {
   return TABLE;
 }

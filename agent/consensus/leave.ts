@@ -1,6 +1,7 @@
-import { stepOf } from '../config/steps.ts';
+import { quorumMsOf, stepOf } from '../config/steps.ts';
 import type { Timers } from '../engine/resources.ts';
 import { AgentError, expected } from '../errors.ts';
+import { outlast } from '../etcd/outlast.ts';
 import type { Keeper } from '../genesis/durable.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
@@ -33,6 +34,7 @@ const LEAVE_MS = 120_000;
 export async function leaveCluster(deps: LeaveDeps): Promise<string> {
   const { keeper, member, self, state, log, exclusive } = deps;
   const limitMs = LEAVE_MS * stepOf(deps.timers.step).slack;
+  const quorumMs = quorumMsOf(stepOf(deps.timers.step));
   const began = clock.monotonicMs();
   if (keeper.now().genesis !== undefined) {
     if (!mayBegin(keeper.now())) {
@@ -43,7 +45,7 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
         fix: 'node-agent status shows what they wait for; to leave anyway: node-agent reset --yes',
       });
     }
-    const members = await member.client.members().catch((cause: unknown) => {
+    const members = await outlast(() => member.client.members(), quorumMs).catch((cause: unknown) => {
       expected(cause, 'etcd.');
       throw new AgentError({
         code: 'leave.no-quorum',
@@ -59,7 +61,7 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
       all.every(({ name, learner }) => name === self || learner) &&
       member.isAlone();
     if (!isLast(members)) {
-      await member.client.put(wishKey('leaving', self), '');
+      await outlast(() => member.client.put(wishKey('leaving', self), ''), quorumMs);
       const gone = await awaited(async () => {
         const now = await member.client.members();
         // When all leave at once, nobody is left to remove the last one. A learner may still become its successor.

@@ -8,9 +8,6 @@ import type { ImageOrders } from '../workloads/k3s/images/orders.ts';
 import type { K3sOrders } from '../workloads/k3s/orders.ts';
 import type { SlurmOrders } from '../workloads/slurm/orders/orders.ts';
 
-/** An election, or etcd that starts again with a new key: an order that needs the cluster waits at least as long for a quorum. */
-export const QUORUM_MS = 15_000;
-
 /** Commands of an operator for the node or its cluster; each returns a sentence, or throws an AgentError. */
 export interface Operations extends SlurmOrders, ImageOrders, K3sOrders, HomeOrders {
   /** Ask a machine, `host`, `host:port` or `[IPv6]:port`, besides those of the settings; kept over restarts. */

@@ -3,15 +3,15 @@ import { hasSharedHomes } from '../accounts/homes.ts';
 import { loginPageOf } from '../accounts/login-link.ts';
 import type { AccountDeps } from '../accounts/orders.ts';
 import type { KeyHolder } from '../cluster-key/held-keys.ts';
-import type { Step } from '../config/steps.ts';
+import { quorumMsOf, type Step } from '../config/steps.ts';
 import type { ConsensusPart } from '../consensus/consensus.ts';
 import type { AfterRecovery } from '../consensus/recover.ts';
 import { describeSurvey, refuseWhereItLives } from '../consensus/survey.ts';
 import type { Done } from '../engine/done.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Store } from '../engine/store.ts';
-import { AgentError } from '../errors.ts';
-import type { EtcdClient } from '../etcd/types.ts';
+import { AgentError, isExpected } from '../errors.ts';
+import { isPassing, outlast } from '../etcd/outlast.ts';
 import { clock } from '../host.ts';
 import type { Log } from '../log.ts';
 import type { Paths } from '../paths.ts';
@@ -23,11 +23,12 @@ import { afterRecovery } from './after-recovery.ts';
 import { createOperations } from './create.ts';
 import type { Departure } from './departure.ts';
 import { findNode } from './find-node.ts';
-import { type Operations, QUORUM_MS, type RecoverWish } from './operations.ts';
+import type { Operations, RecoverWish } from './operations.ts';
+import type { PatientClient } from './patient-client.ts';
 
 interface OrderDeps {
   readonly store: Store<Resources>;
-  readonly etcd: EtcdClient;
+  readonly etcd: PatientClient;
   readonly pace: () => Step;
   readonly paths: Paths;
   readonly log: Log;
@@ -51,14 +52,16 @@ const LEAVE_MS = 30_000;
 /** Implements the commands of the API on top of the running parts. */
 export function createOrders(deps: OrderDeps): Operations {
   const { store, departure } = deps;
+  const quorumMs = () => quorumMsOf(deps.pace());
+  const mayPass = (error: unknown) => isPassing(error) || isExpected(error, 'snapshot.no-voter');
+  const takeSnapshot = () => outlast(deps.consensus.takeSnapshot, quorumMs(), mayPass);
   return createOperations({
     etcd: deps.etcd,
     paths: deps.paths,
     self: () => idOf(store),
     clusterKey: () => store.get('clusterKey')?.current,
     consensus: () => store.get('consensus'),
-    // A follower waits for up to twice the election timeout before it stands.
-    quorumMs: () => Math.max(QUORUM_MS, 3 * deps.pace().electionMs),
+    quorumMs,
     registry: () => store.get('registry'),
     reachedRotation: () => store.get('clusterKey')?.reached?.number,
     meshRange: () => store.get('facts')?.settings.settings?.mesh.range ?? '',
@@ -91,7 +94,7 @@ export function createOrders(deps: OrderDeps): Operations {
     retireNode: deps.slurm.retireNode,
     recover: (wish) => recover(deps, wish),
     survey: async () => ({ lines: describeSurvey(await deps.consensus.survey()) }),
-    snapshots: { takeSnapshot: deps.consensus.takeSnapshot, listSnapshots: deps.consensus.listSnapshots },
+    snapshots: { takeSnapshot, listSnapshots: deps.consensus.listSnapshots },
     resetRequested: () => void leaveThenBegin(deps),
   });
 }

@@ -30,6 +30,8 @@ export const KEYS = {
   /** What an operator changed of a node's labels. */
   labels: (id: string) => `${PREFIX}labels/${id}`,
   leaving: (id: string) => `${PREFIX}leaving/${id}`,
+  /** Bound to a lease: whether a transaction of an operator's command was applied. */
+  receipt: (id: string) => `${PREFIX}receipts/${id}`,
   account: (name: string) => `${PREFIX}accounts/${name}`,
   /** The settings named this account, and it was created or there already: it is never created again. */
   firstAccount: (name: string) => `${PREFIX}first/${name}`,
