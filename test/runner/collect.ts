@@ -23,6 +23,10 @@ export interface Needs {
   readonly memoryMiB: number;
   /** It boots or inspects the images of the run, which are built once, first. */
   readonly images: boolean;
+  /** It emulates a machine, builds or compiles. */
+  readonly heavy: boolean;
+  /** Its programs have timers that run out when they get no processor: nothing heavy runs beside it. */
+  readonly deadlines: boolean;
 }
 
 export interface TestFile extends Needs {
@@ -33,12 +37,12 @@ export interface TestFile extends Needs {
   readonly quiet: boolean;
 }
 
-const USUAL: Needs = { cpu: 1, memoryMiB: 400, images: false };
+const USUAL: Needs = { cpu: 1, memoryMiB: 400, images: false, heavy: false, deadlines: false };
 const NEEDS = /^\/\/ needs: (.*)$/m;
 
 /**
  * What a file says that it needs, in a line of its own: `// needs: images, cpu 1.5, memory 3 GiB`. What it leaves out
- * is one processor, 400 MiB and no image.
+ * is one processor, 400 MiB and no image. One that needs `images` is `heavy`, unless it has `deadlines`.
  *
  * @throws Error naming the file, for an unknown word
  */
@@ -49,13 +53,16 @@ export function needsIn(file: string, text: string): Needs {
   for (const word of line.split(',').map((each) => each.trim())) {
     const [, cpu] = /^cpu (\d+(?:\.\d+)?)$/.exec(word) ?? [];
     const [, memory, unit] = /^memory (\d+(?:\.\d+)?) (MiB|GiB)$/.exec(word) ?? [];
-    if (word === 'images') needs = { ...needs, images: true };
+    if (['images', 'heavy', 'deadlines'].includes(word)) needs = { ...needs, [word]: true };
     else if (cpu !== undefined) needs = { ...needs, cpu: Number(cpu) };
     else if (memory !== undefined)
       needs = { ...needs, memoryMiB: Number(memory) * (unit === 'GiB' ? 1024 : 1) };
-    else throw new Error(`${file}: "needs: ${word}" is unknown; write images, cpu N or memory N GiB`);
+    else
+      throw new Error(
+        `${file}: "needs: ${word}" is unknown; write images, heavy, deadlines, cpu N or memory N GiB`,
+      );
   }
-  return needs;
+  return { ...needs, heavy: needs.heavy || (needs.images && !needs.deadlines) };
 }
 
 const TOUCHES =
@@ -92,5 +99,7 @@ export function collectNamed(root: string, files: readonly string[]): TestFile[]
 
 function describeFile(root: string, file: string, kind: Kind): TestFile {
   const needs = needsIn(file, readFileSync(path.join(root, file), 'utf8'));
-  return { file, kind, ...needs, quiet: kind === 'unit' && isQuiet(root, file) };
+  const deadlines = needs.deadlines || kind === 'cluster';
+  const quiet = kind === 'unit' && !deadlines && !needs.heavy && isQuiet(root, file);
+  return { file, kind, ...needs, deadlines, quiet };
 }

@@ -1,7 +1,8 @@
 /** The words of `npm test` and its siblings. Pure. */
 import { KINDS, type Kind } from './collect.ts';
+import type { Shard } from './shards.ts';
 
-interface TestCommand {
+export interface TestCommand {
   readonly kinds: readonly Kind[];
   readonly files: readonly string[];
   readonly namePatterns: readonly string[];
@@ -13,6 +14,9 @@ interface TestCommand {
   readonly budget: boolean;
   /** Write the budget from what is seen. */
   readonly record: boolean;
+  /** Only the files that a change since this revision can reach. */
+  readonly affected?: string | undefined;
+  readonly shard?: Shard | undefined;
 }
 
 /** What `npm test` runs; the Packer engine's tests build a whole image by Packer in QEMU, which is depth. */
@@ -21,7 +25,9 @@ const FLAGS = ['--all', '--list', '--budget', '--record'] as const;
 
 export const USAGE = `usage: run-tests.mjs [unit|cluster|integration|packer|golden] [FILE.test.ts...]
   --all            also run the additional rounds (npm run test:all)
-  --list           list what --all adds, with minutes; run nothing
+  --list           list what --all adds, or the files of --shard and --affected, with minutes; run nothing
+  --shard N/M      run one of M parts of about equal length
+  --affected REV   run what of --all a change since REV can reach (npm run test:affected -- REV)
   --budget         fail if a file takes more than twice its budget (npm run test:budget)
   --record         write test/budget.json from this run
   --name PATTERN   run only tests whose name matches
@@ -33,18 +39,29 @@ export function parseCommand(words: readonly string[]): TestCommand | { readonly
   const kinds: Kind[] = [];
   const namePatterns: string[] = [];
   const flags = new Set<string>();
+  const part: { affected?: string; shard?: Shard } = {};
   for (let at = 0; at < words.length; at += 1) {
     const word = words[at] ?? '';
-    if (word.endsWith('.test.ts')) files.push(word);
+    if (word === '--affected') {
+      const isNamed = /^[^-]/.test(words[at + 1] ?? '');
+      part.affected = isNamed ? words[++at] : 'HEAD';
+    } else if (word === '--shard') {
+      const [number = 0, of = 0] = /^\d+\/\d+$/.test(words[++at] ?? '')
+        ? words[at].split('/').map(Number)
+        : [];
+      if (number < 1 || number > of) return { unknown: `--shard ${words[at] ?? ''}`.trim() };
+      part.shard = { number, of };
+    } else if (word.endsWith('.test.ts')) files.push(word);
     else if (word === 'golden') kinds.push('unit');
     else if ((KINDS as readonly string[]).includes(word)) kinds.push(word as Kind);
     else if (word === '--name' && words[at + 1] !== undefined) namePatterns.push(words[++at] ?? '');
     else if ((FLAGS as readonly string[]).includes(word)) flags.add(word);
     else return { unknown: word };
   }
-  const all = flags.has('--all');
+  const all = flags.has('--all') || part.affected !== undefined;
   return {
     kinds: kinds.length > 0 ? kinds : all ? KINDS : USUAL,
+    ...part,
     ...{ files, namePatterns, all, list: flags.has('--list') },
     ...{ budget: flags.has('--budget'), record: flags.has('--record') },
   };

@@ -9,6 +9,20 @@ export interface Deep {
   readonly minutes: number;
 }
 
+/** Files that only the long run has. */
+const WHOLE: readonly Deep[] = [
+  {
+    file: 'test/packer/engines.test.ts',
+    what: 'an image by Packer, compared with the usual one',
+    minutes: 45,
+  },
+  {
+    file: 'test/packer/cloud-image.test.ts',
+    what: "Packer on a stand-in for Ubuntu's cloud image",
+    minutes: 15,
+  },
+];
+
 const TEXT = String.raw`'((?:[^'\\]|\\.)*)'`;
 const CALLS = [
   new RegExp(String.raw`\bdepth\(\s*${TEXT},\s*([\d.]+),?\s*\)`, 'g'),
@@ -22,16 +36,32 @@ export function deepIn(file: string, text: string): Deep[] {
   );
 }
 
-/** Everything of this clone, the longest first; whole files that only the long run has count by their budget. */
-export function deepList(root: string, wholeFiles: readonly string[], budget: Times): Deep[] {
+/** Everything of this clone, the longest first. */
+export function deepList(root: string): Deep[] {
   const sources = globSync('{build,agent,qemu,test}/**/*.test.ts', { cwd: root });
   const inside = sources.flatMap((file) => deepIn(file, readFileSync(path.join(root, file), 'utf8')));
-  const whole = wholeFiles.map((file) => ({
-    file,
-    what: 'all of this file',
-    minutes: Math.ceil((budget[file] ?? 0) / 60),
-  }));
-  return [...inside, ...whole].sort((a, b) => b.minutes - a.minutes);
+  return [...inside, ...WHOLE].sort((a, b) => b.minutes - a.minutes);
+}
+
+/** What each file takes with its depth. Pure. */
+export function deepSeconds(list: readonly Deep[], budget: Times): Times {
+  const seconds = { ...budget };
+  for (const { file, minutes } of list) seconds[file] = (seconds[file] ?? 0) + minutes * 60;
+  return seconds;
+}
+
+/** The files of a part of the long run, the longest first. Pure. */
+export function renderFiles(files: readonly string[], seconds: Times): string {
+  const minutes = (file: string) => (seconds[file] ?? 1) / 60;
+  const long = files.filter((file) => minutes(file) >= 0.5).sort((a, b) => minutes(b) - minutes(a));
+  const short = files.filter((file) => minutes(file) < 0.5);
+  const row = (of: readonly string[], what: string) =>
+    `${String(Math.ceil(of.reduce((sum, file) => sum + minutes(file), 0))).padStart(5)} min  ${what}\n`;
+  return [
+    ...long.map((file) => row([file], file)),
+    row(short, `${short.length} short files`),
+    row(files, 'in all, one after the other'),
+  ].join('');
 }
 
 export function renderDeepList(list: readonly Deep[], budget: Times): string {

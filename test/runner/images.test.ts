@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
+import { depth } from '../depth.ts';
 import { buildWithCli, olderImage, TEST_IMAGES } from '../images.ts';
 import { liveMedia } from '../install/media.ts';
 
@@ -13,7 +14,7 @@ test('all four images of debian-13 are built', async () => {
   assert.ok(existsSync(usb) && existsSync(iso));
 });
 
-test('the container image of debian-12 is built', async () => {
+test('the container image of debian-12 is built', { skip: depth('an image of debian-12', 2) }, async () => {
   const { image } = await olderImage();
   assert.ok(existsSync(image));
 });

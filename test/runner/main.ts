@@ -1,29 +1,30 @@
 /**
- * `npm test`: one schedule for every file. Each says what it needs of processors and memory, the longest begin first,
- * and whatever fits beside those that run is started: cluster scenarios in network namespaces wait more than they
- * compute, and fill the time of virtual machines. A file that hangs is ended and has failed. The last line is
- * `N passed, N failed`.
+ * `npm test`: one schedule for every file. Builds, emulated machines and units come first; then the scenarios with
+ * deadlines, which wait more than they compute and share the processors with each other only. A file that hangs is ended
+ * and has failed. The last line is `N passed, N failed`.
  */
 import { randomInt } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, freemem, tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import * as path from 'node:path';
+import { affectedSince } from './affected.ts';
 import { collect, collectNamed, type TestFile } from './collect.ts';
-import { parseCommand, USAGE } from './command.ts';
-import { deepList, renderDeepList } from './depth-list.ts';
+import { parseCommand, type TestCommand, USAGE } from './command.ts';
+import { deepList, deepSeconds, renderDeepList, renderFiles } from './depth-list.ts';
+import { failureLines, flakyLines, skipLines, timeTable, totalLine } from './report.ts';
+import { runAll } from './run-all.ts';
+import { IMAGES, type Job, jobsOf } from './schedule.ts';
+import { filesOfShard } from './shards.ts';
 import {
-  endLine,
-  failureLines,
-  leftLines,
-  logName,
-  skipLines,
-  startLine,
-  timeTable,
-  totalLine,
-} from './report.ts';
-import { type Outcome, runJob } from './run-job.ts';
-import { IMAGES, inTime, type Job, jobsOf, nextJob } from './schedule.ts';
-import { keepSeen, overBudget, readBudget, readSeen, takeUsage, timesOf, writeBudget } from './times.ts';
+  keepSeen,
+  overBudget,
+  readBudget,
+  readSeen,
+  type Times,
+  takeUsage,
+  timesOf,
+  writeBudget,
+} from './times.ts';
 
 const ROOT = path.join(import.meta.dirname, '..', '..');
 /** For what each job said. */
@@ -34,15 +35,9 @@ const LOGS = {
 const MINUTE_MS = 60_000;
 /** Far above what a file takes: one that goes on so long hangs. Whoever names files or wants all has patience. */
 const LIMIT_MINUTES = 30;
-/**
- * Programs that run beside each other wait for disks and for each other: a processor serves a little more. Two emulated
- * machines, or one and five containers, are too much for two processors.
- */
-const SERVES = 1.3;
 const IMAGES_JOB: Job = {
   ...{ name: IMAGES, files: ['test/runner/images.test.ts'], seconds: 120 },
-  // Alone: the next job, three emulated machines, would have to wait for whatever started beside this one.
-  ...{ cpu: 3, memoryMiB: 4096, images: false },
+  ...{ cpu: 1.5, memoryMiB: 4096, images: false, heavy: true, deadlines: false, scenario: false },
 };
 
 process.exitCode = await main(process.argv.slice(2));
@@ -54,22 +49,33 @@ async function main(words: readonly string[]): Promise<number> {
     return 2;
   }
   const budget = readBudget(ROOT);
-  if (command.list) {
-    const whole = collect(ROOT, ['packer']).map(({ file }) => file);
-    process.stdout.write(renderDeepList(deepList(ROOT, whole, budget), budget));
-    return 0;
-  }
+  const seconds = command.all ? deepSeconds(deepList(ROOT), budget) : budget;
   const named = command.files.length > 0;
-  const files = named ? collectNamed(ROOT, command.files) : collect(ROOT, command.kinds);
+  const files = chosen(command, seconds);
+  if (typeof files === 'string') {
+    process.stderr.write(`clusteros: ${files}\n`);
+    return 2;
+  }
+  const isPart = command.affected !== undefined || command.shard !== undefined;
+  if (isPart)
+    print(
+      renderFiles(
+        files.map(({ file }) => file),
+        seconds,
+      ),
+    );
+  else if (command.list) print(renderDeepList(deepList(ROOT), budget));
+  if (command.list || (isPart && files.length === 0)) return 0;
   process.env.CLUSTEROS_SEED ??= String(randomInt(2 ** 31));
   if (command.all) process.env.CLUSTEROS_DEPTH = 'all';
-  process.stdout.write(`${files.length} files; CLUSTEROS_SEED=${process.env.CLUSTEROS_SEED}\n`);
+  print(`${files.length} files; CLUSTEROS_SEED=${process.env.CLUSTEROS_SEED}\n`);
 
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => end(stop, signal));
   const usage = mkdtempSync(path.join(tmpdir(), 'cos-test-usage-'));
   const patient = named || command.all;
-  const { outcomes, left } = await runAll(jobsFor(files, named, budget), {
+  const expected = command.all ? seconds : { ...budget, ...readSeen() };
+  const { outcomes, flaky } = await runAll(jobsFor(files, named, expected), {
     root: ROOT,
     signal: stop.signal,
     usage,
@@ -77,10 +83,12 @@ async function main(words: readonly string[]): Promise<number> {
     namePatterns: command.namePatterns.length > 0 ? command.namePatterns : undefined,
     logs: named ? LOGS.named : LOGS.whole,
     verbose: named,
+    retries: !patient,
+    print,
   });
 
   const times = timesOf(outcomes);
-  const whole = !named && command.namePatterns.length === 0 && !stop.signal.aborted;
+  const whole = !patient && !isPart && command.namePatterns.length === 0 && !stop.signal.aborted;
   if (whole) keepSeen(times);
   if (whole && command.record) writeBudget(ROOT, times);
   const cpu = new Map(
@@ -90,12 +98,32 @@ async function main(words: readonly string[]): Promise<number> {
     ]),
   );
   const over = command.budget ? overBudget(times, budget) : [];
-  if (!named) process.stdout.write(timeTable(outcomes, budget, cpu));
-  for (const line of [...skipLines(outcomes), ...leftLines(left), ...over]) process.stdout.write(`${line}\n`);
-  process.stdout.write(`${failureLines(outcomes, named ? LOGS.named : LOGS.whole)}${totalLine(outcomes)}`);
+  if (!named) print(timeTable(outcomes, budget, cpu));
+  for (const line of [...skipLines(outcomes), ...over]) print(`${line}\n`);
+  print(failureLines(outcomes, named ? LOGS.named : LOGS.whole));
+  for (const line of flakyLines(flaky, LOGS.whole)) print(`${line}\n`);
+  print(totalLine(outcomes));
   if (stop.signal.aborted) return exitOf(stop.signal.reason.message);
   const passed = outcomes.some((outcome) => outcome.passed > 0);
   return !passed || over.length > 0 || outcomes.some(({ failed }) => failed > 0) ? 1 : 0;
+}
+
+function print(text: string): void {
+  process.stdout.write(text);
+}
+
+/** The files of this run, or why they cannot be found. */
+function chosen({ files, kinds, affected, shard }: TestCommand, seconds: Times): TestFile[] | string {
+  const all = files.length > 0 ? collectNamed(ROOT, files) : collect(ROOT, kinds);
+  let names = all.map(({ file }) => file);
+  try {
+    if (affected !== undefined) names = affectedSince(ROOT, affected, names);
+  } catch (error) {
+    if (error.stderr === undefined) throw error;
+    return `cannot compare with ${affected}: ${String(error.stderr).trim()}`;
+  }
+  if (shard !== undefined) names = filesOfShard(names, seconds, shard);
+  return all.filter(({ file }) => names.includes(file));
 }
 
 /** First the tests are ended, which clear up what they made; the second time their processes are, and what hangs on them. */
@@ -116,61 +144,10 @@ function exitOf(signal: unknown): number {
 }
 
 /** Files that somebody named run one after the other, in their order. */
-function jobsFor(
-  files: readonly TestFile[],
-  named: boolean,
-  budget: Readonly<Record<string, number>>,
-): Job[] {
-  const seen = readSeen();
-  const secondsOf = (file: string) => seen[file] ?? budget[file];
-  if (!named) return jobsOf(files, secondsOf, IMAGES_JOB);
+function jobsFor(files: readonly TestFile[], named: boolean, seconds: Times): Job[] {
+  if (!named) return jobsOf(files, (file) => seconds[file], IMAGES_JOB);
   return files.map(({ file }) => ({
     ...{ name: file, files: [file], seconds: 0 },
-    ...{ cpu: Infinity, memoryMiB: 0, images: false },
+    ...{ cpu: Infinity, memoryMiB: 0, images: false, heavy: false, deadlines: false, scenario: false },
   }));
-}
-
-interface RunAll extends Omit<Parameters<typeof runJob>[1], 'root'> {
-  readonly root: string;
-  /** Folder for what each job said; emptied first. */
-  readonly logs: string;
-  /** Print all that a job says, and not only what a failed one said. */
-  readonly verbose: boolean;
-}
-
-async function runAll(
-  jobs: readonly Job[],
-  options: RunAll,
-): Promise<{ readonly outcomes: readonly Outcome[]; readonly left: readonly Job[] }> {
-  const capacity = { cpu: availableParallelism() * SERVES, memoryMiB: (freemem() / 2 ** 20) * 0.9 };
-  const waiting = [...jobs];
-  const running = new Map<Job, Promise<void>>();
-  const outcomes: Outcome[] = [];
-  let imagesMade = !waiting.some(({ name }) => name === IMAGES);
-  rmSync(options.logs, { recursive: true, force: true });
-  mkdirSync(options.logs, { recursive: true });
-  const begin = async (job: Job) => {
-    if (!options.verbose) process.stdout.write(startLine(job));
-    const outcome = await runJob(job, options);
-    outcomes.push(outcome);
-    writeFileSync(path.join(options.logs, logName(job.name)), outcome.text);
-    if (options.verbose || outcome.failed > 0) process.stdout.write(outcome.text);
-    if (!options.verbose) process.stdout.write(endLine(outcome));
-    if (job.name === IMAGES) imagesMade = true;
-    running.delete(job);
-  };
-  const startedMs = performance.now();
-  const isPatient = options.limitMs === Infinity;
-  const minutes = () => (isPatient ? 0 : (performance.now() - startedMs) / MINUTE_MS);
-  while (waiting.length > 0 || running.size > 0) {
-    const next = options.signal.aborted
-      ? undefined
-      : nextJob(inTime(waiting, minutes()), [...running.keys()], capacity, imagesMade);
-    if (next !== undefined) {
-      waiting.splice(waiting.indexOf(next), 1);
-      running.set(next, begin(next));
-    } else if (running.size > 0) await Promise.race(running.values());
-    else break;
-  }
-  return { outcomes, left: options.signal.aborted ? [] : waiting };
 }

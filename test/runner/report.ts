@@ -2,7 +2,6 @@
 import * as path from 'node:path';
 import { LEFT_TO_ALL } from '../depth.ts';
 import type { Outcome } from './run-job.ts';
-import type { Job } from './schedule.ts';
 import { type Times, timesOf } from './times.ts';
 
 /** Files under this many seconds are shown as a sum. */
@@ -59,14 +58,13 @@ export function skipLines(outcomes: readonly Outcome[]): string[] {
   ];
 }
 
-/** What was not run at all, with the command that does it. */
-export function leftLines(left: readonly Pick<Job, 'name' | 'files'>[]): string[] {
-  if (left.length === 0) return [];
-  const files = left.flatMap((job) => job.files);
-  return [
-    `NOT RUN, for lack of time on this machine: ${files.length} ${files.length === 1 ? 'file' : 'files'}; run them by name:`,
-    `  node bin/run-tests.mjs ${files.join(' ')}`,
-  ];
+/** The files that failed and then passed alone, with what they said the first time. */
+export function flakyLines(flaky: readonly Outcome[], logs: string): string[] {
+  return flaky.map(({ job, failures }) => {
+    const log = path.join(logs, logName(job.name));
+    const said = [...new Set(failures.flatMap(({ transcripts }) => transcripts)), log];
+    return `FLAKY ${job.name}: ${failures.map(({ name }) => name).join('; ')} (first run: ${said.join(', ')})`;
+  });
 }
 
 /** What failed, once more, with the place of all that was said. */

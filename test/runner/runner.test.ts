@@ -1,21 +1,30 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { needsIn } from './collect.ts';
 import { parseCommand } from './command.ts';
 import { deepIn } from './depth-list.ts';
-import { leftLines } from './report.ts';
+import { flakyLines, totalLine } from './report.ts';
+import { runAll } from './run-all.ts';
+import { filesOfShard } from './shards.ts';
 import { overBudget } from './times.ts';
 
 const ROOT = path.join(import.meta.dirname, '..', '..');
 
 test('a file declares its needs, and an unknown word is an error that names the file', () => {
   assert.deepEqual(needsIn('x', '// needs: images, cpu 1.5, memory 3 GiB\n'), {
-    ...{ cpu: 1.5, memoryMiB: 3072, images: true },
+    ...{ cpu: 1.5, memoryMiB: 3072, images: true, heavy: true, deadlines: false },
   });
-  assert.deepEqual(needsIn('x', 'no such line'), { cpu: 1, memoryMiB: 400, images: false });
+  assert.equal(needsIn('x', '// needs: images, deadlines\n').heavy, false);
+  assert.deepEqual(needsIn('x', 'no such line'), {
+    cpu: 1,
+    memoryMiB: 400,
+    images: false,
+    heavy: false,
+    deadlines: false,
+  });
   assert.throws(() => needsIn('some.test.ts', '// needs: 3 cpus\n'), /some\.test\.ts: "needs: 3 cpus"/);
 });
 
@@ -51,12 +60,49 @@ test('a file over twice its budget is named, except for a few seconds', () => {
   ]);
 });
 
-test('files omitted for lack of time are listed with the command that runs them', () => {
-  assert.deepEqual(leftLines([]), []);
-  assert.deepEqual(leftLines([{ name: 'a group', files: ['a.test.ts', 'b.test.ts'] }]), [
-    'NOT RUN, for lack of time on this machine: 2 files; run them by name:',
-    '  node bin/run-tests.mjs a.test.ts b.test.ts',
+test('shards have each file once and about the same length; a wrong one is refused', () => {
+  const seconds = { a: 90, b: 50, c: 40, d: 5 };
+  const parts = [1, 2].map((number) => filesOfShard(['e', 'd', 'c', 'b', 'a'], seconds, { number, of: 2 }));
+  assert.deepEqual(parts, [
+    ['a', 'd'],
+    ['b', 'c', 'e'],
   ]);
+  assert.deepEqual(parseCommand(['--shard', '2/8']).shard, { number: 2, of: 8 });
+  for (const wrong of ['0/8', '9/8', '2', ''])
+    assert.deepEqual(parseCommand(['--shard', wrong]), { unknown: `--shard ${wrong}`.trim() });
+});
+
+test('a failed scenario runs once more, alone, and is FLAKY if it then passes', async (t) => {
+  const logs = mkdtempSync(path.join(ROOT, '.cache', 'runner-test-'));
+  t.after(() => rmSync(logs, { recursive: true }));
+  const job = (name, scenario) => ({ name, scenario, files: [name], seconds: 1, cpu: 0.1, memoryMiB: 1 });
+  const jobs = [job('flaky', true), job('broken', true), job('unit', false), job('well', true)];
+  const runWith = async (retries) => {
+    const runs = [];
+    let running = 0;
+    const run = async (job) => {
+      const isFirst = !runs.some(({ name }) => name === job.name);
+      running += 1;
+      await new Promise(setImmediate);
+      runs.push({ name: job.name, running: running-- });
+      const failed = job.name === 'well' || (job.name === 'flaky' && !isFirst) ? 0 : 1;
+      const failures = [{ name: 'a race', transcripts: ['/tmp/x.txt'] }];
+      return { job, failed, passed: 1 - failed, seconds: 0, text: `first: ${isFirst}`, failures };
+    };
+    const options = { logs, retries, print() {}, signal: new AbortController().signal };
+    return { ...(await runAll(jobs, options, run)), again: runs.slice(jobs.length) };
+  };
+  const { outcomes, flaky, again } = await runWith(true);
+  assert.deepEqual(again, [
+    { name: 'flaky', running: 1 },
+    { name: 'broken', running: 1 },
+  ]);
+  assert.equal(totalLine(outcomes), '2 passed, 2 failed\n');
+  assert.deepEqual(flakyLines(flaky, logs), [
+    `FLAKY flaky: a race (first run: /tmp/x.txt, ${logs}/flaky.log)`,
+  ]);
+  assert.equal(readFileSync(`${logs}/flaky.log`, 'utf8'), 'first: true');
+  assert.deepEqual((await runWith(false)).again, []);
 });
 
 describe('a run', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TestFile } from './collect.ts';
-import { IMAGES, inTime, type Job, jobsOf, nextJob } from './schedule.ts';
+import { IMAGES, type Job, jobsOf, nextJob } from './schedule.ts';
 
 const job = (name: string, more: Partial<Job> = {}): Job => ({
   ...{ name, files: [name], seconds: 10, cpu: 1, memoryMiB: 100, images: false },
@@ -13,12 +13,12 @@ const file = (name: string, more: Partial<TestFile> = {}): TestFile => ({
 });
 const CAPACITY = { cpu: 2, memoryMiB: 1000 };
 
-test('types and format run first, then images, exclusive files, and the longest file', () => {
+test('types and format run first, then images, heavy files, units and scenarios', () => {
   const files = [
     file('a.test.ts'),
-    file('b.test.ts', { images: true }),
-    file('large.test.ts', { cpu: 3, images: true }),
-    file('skipped.test.ts', { cpu: 3, images: true }),
+    file('b.test.ts', { deadlines: true }),
+    file('large.test.ts', { heavy: true, images: true }),
+    file('skipped.test.ts', { heavy: true, images: true }),
     file('test/lint.test.ts'),
   ];
   const seconds = new Map([
@@ -29,7 +29,7 @@ test('types and format run first, then images, exclusive files, and the longest 
   const jobs = jobsOf(files, (name) => seconds.get(name), job(IMAGES));
   assert.deepEqual(
     jobs.map(({ name }) => name),
-    ['test/lint.test.ts', IMAGES, 'skipped.test.ts', 'large.test.ts', 'b.test.ts', 'a.test.ts'],
+    ['test/lint.test.ts', IMAGES, 'large.test.ts', 'skipped.test.ts', 'a.test.ts', 'b.test.ts'],
   );
 });
 
@@ -94,12 +94,14 @@ test('short files fill the room beside one large file while the next one waits',
   assert.equal(nextJob([job('whole', { cpu: 2 }), short], [runs], capacity, true), undefined);
 });
 
-test('on a very slow machine the long files are omitted', () => {
-  const waiting = [job('long', { seconds: 400 }), job('short', { seconds: 2 })];
-  assert.deepEqual(inTime(waiting, 10), waiting);
-  assert.deepEqual(
-    inTime(waiting, 40).map(({ name }) => name),
-    ['short'],
-  );
-  assert.deepEqual(inTime(waiting, 60), []);
+test('a scenario with deadlines never runs beside an emulated machine or a build', () => {
+  const [build, unit] = [job('build', { heavy: true, cpu: 0.5 }), job('unit', { cpu: 0.5 })];
+  const scenario = job('scenario', { deadlines: true, cpu: 0.5 });
+  const both = job('both', { heavy: true, deadlines: true, cpu: 0.5 });
+  assert.equal(nextJob([scenario, both, unit], [build], CAPACITY, true), unit);
+  assert.equal(nextJob([build, both], [scenario], CAPACITY, true), undefined);
+  assert.equal(nextJob([build, scenario], [both], CAPACITY, true), undefined);
+  assert.equal(nextJob([scenario, build], [], CAPACITY, true), build);
+  assert.equal(nextJob([both, scenario], [], CAPACITY, true), both);
+  assert.equal(nextJob([scenario], [scenario, unit], CAPACITY, true), scenario);
 });

@@ -7,6 +7,8 @@ export interface Job extends Needs {
   readonly files: readonly string[];
   /** Of an earlier run; what is not known is taken for short. */
   readonly seconds: number;
+  /** A file with machines or clusters, whose failure may be a race. */
+  readonly scenario: boolean;
 }
 
 interface Capacity {
@@ -24,14 +26,12 @@ const FIRST = 'test/lint.test.ts';
  */
 const LARGE_CPU = 1.4;
 const GROUP_SECONDS = 20;
-/** On a machine that is much slower than usual: from here on the shortest first, and then no more. */
-const MINUTES = { hurry: 40, last: 50 };
 const UNKNOWN_SECONDS = 2;
 
 /**
  * The jobs in the order in which they should start: what fails soonest, then the images that others wait for, then what
- * needs the whole machine, since later it would have to wait for all others, then the longest first. Quiet files share
- * processes of some {@link GROUP_SECONDS} seconds.
+ * is heavy, then the units, and last what has deadlines; of each the longest first. Quiet files share processes of some
+ * {@link GROUP_SECONDS} seconds.
  */
 export function jobsOf(
   files: readonly TestFile[],
@@ -41,30 +41,17 @@ export function jobsOf(
   const seconds = (file: string) => secondsOf(file) ?? UNKNOWN_SECONDS;
   const alone = files
     .filter(({ quiet }) => !quiet)
-    .map(({ file, cpu, memoryMiB, images: needsImages }) => ({
-      ...{ name: file, files: [file], seconds: seconds(file) },
-      ...{ cpu, memoryMiB, images: needsImages },
+    .map(({ file, kind, quiet: _, ...needs }) => ({
+      ...{ name: file, files: [file], seconds: seconds(file), scenario: kind !== 'unit' },
+      ...needs,
     }));
   const quiet = files.filter((each) => each.quiet).map(({ file }) => file);
   const made = images !== undefined && files.some((file) => file.images) ? [images] : [];
-  const rank = ({ name, cpu }: Job) => (name === FIRST ? 0 : name === IMAGES ? 1 : cpu >= LARGE_CPU ? 2 : 3);
-  // Of those that need the whole machine the shortest first: no long file starts while one of them waits for room.
-  const longest = (job: Job) => (rank(job) === 2 ? -job.seconds : job.seconds);
+  const rank = ({ name, heavy, deadlines }: Job) =>
+    [name === FIRST, name === IMAGES, heavy, !deadlines, true].indexOf(true);
   return [...made, ...alone, ...groupsOf(quiet, seconds)].sort(
-    (a, b) => rank(a) - rank(b) || longest(b) - longest(a) || a.name.localeCompare(b.name),
+    (a, b) => rank(a) - rank(b) || b.seconds - a.seconds || a.name.localeCompare(b.name),
   );
-}
-
-/**
- * What may still begin, in its order: whoever runs the tests ends them after a while, and then knows nothing. So the few
- * that a slow machine leaves out are the long ones.
- *
- * @param minutes since the run began
- */
-export function inTime(waiting: readonly Job[], minutes: number): readonly Job[] {
-  if (minutes < MINUTES.hurry) return waiting;
-  // One at a time: what needs less of a processor would overtake it again and again.
-  return minutes < MINUTES.last ? waiting.toSorted((a, b) => a.seconds - b.seconds).slice(0, 1) : [];
 }
 
 function groupsOf(files: readonly string[], seconds: (file: string) => number): Job[] {
@@ -84,14 +71,14 @@ function groupsOf(files: readonly string[], seconds: (file: string) => number): 
     seconds: members.reduce((total, file) => total + seconds(file), 0),
     cpu: 1,
     memoryMiB: 500,
-    images: false,
+    ...{ images: false, heavy: false, deadlines: false, scenario: false },
   }));
 }
 
 /**
  * The first job in order that fits beside those that run. One that is too large for the machine runs alone; while the
  * first one is large and does not fit, only what leaves room for it is started, now or, if it is short, once the
- * large one that runs has ended.
+ * large one that runs has ended. What has deadlines begins when nothing heavy is left.
  *
  * @param imagesMade whether the images are there, made or failed
  * @returns undefined when nothing fits now
@@ -107,7 +94,11 @@ export function nextJob(
   const slack = 1e-9;
   const fits = (job: Job, cpu: number) =>
     (job.cpu <= cpu + slack && job.memoryMiB <= memoryMiB) || running.length === 0;
-  const ready = waiting.filter((job) => imagesMade || !job.images);
+  const runs = (what: 'heavy' | 'deadlines') => running.some((job) => job[what]);
+  const isClear = ({ heavy, deadlines }: Job) =>
+    !(heavy && runs('deadlines')) &&
+    !(deadlines && (runs('heavy') || (!heavy && waiting.some((job) => job.heavy))));
+  const ready = waiting.filter((job) => (imagesMade || !job.images) && isClear(job));
   const [first] = ready;
   if (first === undefined) return undefined;
   const cpu = capacity.cpu - used('cpu');

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import * as path from 'node:path';
+import { test } from 'node:test';
+import { packageFiles } from '../../bin/build-id.mjs';
+import { affected } from './affected.ts';
+import { collect, KINDS } from './collect.ts';
+
+const ROOT = path.join(import.meta.dirname, '..', '..');
+const tests = collect(ROOT, KINDS).map(({ file }) => file);
+const files = [...packageFiles(), ...globSync('{test,agent,build}/**/*.ts', { cwd: ROOT })];
+const tree = new Map(
+  files.map((file) => [
+    file,
+    /\.(ts|mjs)$/.test(file) ? readFileSync(path.join(ROOT, file), 'utf8') : undefined,
+  ]),
+);
+
+const SOME = ['cluster/failover', 'kexec', 'nvidia', 'slurm'].map(
+  (name) => `test/integration/${name}.test.ts`,
+);
+const reachedBy = (file: string) => affected(tree, [file], SOME).map((it) => path.basename(it, '.test.ts'));
+
+test('a change of the agent reaches whatever runs an agent, through bundle and image', () => {
+  assert.deepEqual(reachedBy('agent/roles/lease.ts'), ['failover', 'kexec', 'nvidia', 'slurm']);
+  assert.deepEqual(reachedBy('package.json'), ['failover', 'kexec', 'nvidia', 'slurm']);
+});
+
+test('a script of the build reaches the tests with images; an optional layer only its own', () => {
+  assert.deepEqual(reachedBy('build/rootfs/hooks/setup'), ['kexec', 'nvidia', 'slurm']);
+  assert.deepEqual(reachedBy('image-layers/nvidia.ts'), ['nvidia']);
+});
+
+test('a helper reaches the tests that use it, and the manual only the checks of the tree', () => {
+  assert.deepEqual(reachedBy('test/cluster/slurm/own-jobs.ts'), ['slurm']);
+  assert.deepEqual(reachedBy('docs/time.md'), []);
+  assert.ok(affected(tree, ['docs/time.md'], tests).includes('test/docs.test.ts'));
+  assert.deepEqual(affected(tree, [], tests), []);
+});

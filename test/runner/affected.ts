@@ -1,0 +1,79 @@
+/** Which test files a change can reach: by imports, by the programs that a file names, and by the layers that it uses. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import * as path from 'node:path';
+
+/** Every file of the clone that is not ignored; the text of those that are code. */
+type Tree = ReadonlyMap<string, string | undefined>;
+
+const CODE = /\.(ts|mjs)$/;
+const OF_TESTS = /\.test\.ts$|(^|\/)(test|testing)\//;
+const PROSE = /^docs\/|^[^/]+\.(md|txt)$|^LICENSE$/;
+/** They read the whole tree. */
+const ALWAYS = /^test\/(lint|layers|docs|docs-install|commands)\.test\.ts$/;
+/** A path as one text, or as the arguments of path.join. */
+const NAMED = /(?:'[\w.-]+',\s*)*'[\w./-]+\.[a-z]+'/g;
+const OF_TYPES = /^(?:import|export) type [^;]*;/gm;
+
+/** Code that runs only where a definition or a setting asks for it, by the word that a test needs for that. */
+const OPTIONAL: Readonly<Record<string, RegExp>> = {
+  accounting: /^(image-layers\/accounting|agent\/workloads\/slurm-accounting\/)/,
+  home: /^(image-layers\/home|agent\/workloads\/home\/)/,
+  jupyterhub: /^(image-layers\/jupyterhub|agent\/workloads\/jupyterhub\/|build\/notebooks\/)/,
+  k3s: /^(image-layers\/k3s|agent\/workloads\/k3s\/)/,
+  mpi: /^image-layers\/mpi/,
+  nvidia: /^(image-layers\/nvidia|build\/(definition|rootfs)\/nvidia)/,
+};
+
+/** @throws Error with what git says, for an unknown revision */
+export function affectedSince(root: string, revision: string, tests: readonly string[]): string[] {
+  const git = (...words: string[]) =>
+    execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0').filter(Boolean);
+  const changed = git('diff', '-z', '--name-only', '--no-renames', revision, '--');
+  const added = git('ls-files', '-z', '--others', '--exclude-standard');
+  const gone = new Set(git('ls-files', '-z', '--deleted'));
+  const files = [...git('ls-files', '-z'), ...added].filter((file) => !gone.has(file));
+  const textOf = (file: string) =>
+    CODE.test(file) ? readFileSync(path.join(root, file), 'utf8') : undefined;
+  return affected(new Map(files.map((file) => [file, textOf(file)])), [...changed, ...added], tests);
+}
+
+/** Pure. */
+export function affected(tree: Tree, changed: readonly string[], tests: readonly string[]): string[] {
+  const edges = new Map([...tree.keys()].map((file) => [file, namedIn(tree, file)]));
+  const causes = changed.filter((file) => !PROSE.test(file)).flatMap((file) => readersOf(tree, file));
+  return tests.filter((test) => {
+    if (ALWAYS.test(test)) return changed.length > 0;
+    const reached = new Set([test]);
+    for (const file of reached) for (const next of edges.get(file) ?? []) reached.add(next);
+    // Units see an optional layer whether they name it or not.
+    const own = [...reached].filter((file) => OF_TESTS.test(file)).map((file) => tree.get(file));
+    const lacks = ([word, code]: [string, RegExp], file: string) =>
+      /^test\/.*\//.test(test) && code.test(file) && !new RegExp(`\\b${word}\\b`).test(own.join());
+    return causes.some(
+      (file) => reached.has(file) && !Object.entries(OPTIONAL).some((it) => lacks(it, file)),
+    );
+  });
+}
+
+/** What a file imports, starts or reads by name. */
+function namedIn(tree: Tree, file: string): string[] {
+  const names = (tree.get(file) ?? '').replace(OF_TYPES, '').match(NAMED) ?? [];
+  return names.flatMap((name) => {
+    const parts = name.replaceAll("'", '').split(/,\s*/);
+    const ends = parts.map((_, at) => path.join(...parts.slice(at)));
+    return ends.flatMap((end) => [path.join(path.dirname(file), end), end]).filter((it) => tree.has(it));
+  });
+}
+
+/** Code stands for itself. Any other file may be read by the code of the nearest folder that has some. */
+function readersOf(tree: Tree, file: string): string[] {
+  if (CODE.test(file)) return [file];
+  const code = [...tree.keys()].filter((it) => CODE.test(it));
+  for (let folder = path.dirname(file); folder !== '.'; folder = path.dirname(folder)) {
+    const beside = code.filter((it) => path.dirname(it) === folder);
+    if (beside.length > 0) return beside;
+  }
+  // Examples are named by the tests that use them; the lock file and the like concern all.
+  return file.includes('/') ? [file] : code;
+}
