@@ -1,4 +1,4 @@
-// needs: cpu 0.4
+// needs: cpu 0.4, deadlines
 import assert from 'node:assert/strict';
 import {
   chmodSync,
@@ -17,6 +17,7 @@ import { ask } from './api/client.ts';
 import { readLastKnown } from './api/last-known.ts';
 import { viewOf } from './api/view.ts';
 import type { ClusterPart } from './cluster/cluster.ts';
+import { stepOf, USUAL } from './config/steps.ts';
 import { runDaemon } from './daemon.ts';
 import { createLog } from './log.ts';
 import type { State, Status } from './node/status.ts';
@@ -121,7 +122,7 @@ test('a node without a seed waits for a key, says where to put it, and is ready 
   await delay(500);
   const before = performance.now();
   await agent.stop();
-  assert.ok(performance.now() - before < 10_000);
+  assert.ok(performance.now() - before < stepOf(USUAL).callMs);
   assert.equal(agent.told[0], 'READY=1');
   assert.ok(agent.told.includes('WATCHDOG=1'));
   assert.ok(agent.told.includes('STOPPING=1'));

@@ -43,7 +43,7 @@ else {
 async function onNewCluster<T>(
   measure: (cluster: DockerCluster, tell: typeof say) => Promise<T>,
 ): Promise<T> {
-  const { cluster, end } = await slurmCluster('cosbench', '10.97.0.0/16');
+  const { cluster, end } = await slurmCluster('cosbench', '10.97.0.0/16', { timers: 'auto' });
   try {
     return await measure(cluster, say);
   } finally {

@@ -1,4 +1,4 @@
-// needs: cpu 0.6
+// needs: cpu 0.6, heavy
 /** `pulumi/` has npm packages of its own: its tests run in a process of their own, when these are installed. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

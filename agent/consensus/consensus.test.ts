@@ -1,4 +1,4 @@
-// needs: cpu 0.4
+// needs: cpu 0.4, deadlines
 import * as assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import * as path from 'node:path';

@@ -1,4 +1,4 @@
-// needs: cpu 0.4
+// needs: cpu 0.4, deadlines
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { plugCable } from './testing/namespaces.ts';

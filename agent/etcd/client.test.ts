@@ -1,3 +1,4 @@
+// needs: cpu 0.2, deadlines
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { authorityFrom } from '../consensus/certificates/authority.ts';

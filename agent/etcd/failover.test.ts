@@ -1,3 +1,4 @@
+// needs: cpu 0.2, deadlines
 import assert from 'node:assert/strict';
 import * as https from 'node:https';
 import * as net from 'node:net';

@@ -1,3 +1,4 @@
+// needs: cpu 0.2, deadlines
 import assert from 'node:assert/strict';
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,4 +1,4 @@
-// needs: cpu 0.4
+// needs: cpu 0.4, deadlines
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// needs: cpu 0.2, deadlines
+/** How soon each of these happens is in timing.test.ts. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -100,7 +102,7 @@ function candidate(t: TestContext, endpoint: string, id: string, leaseSeconds: n
   return { watch, client, vanish, runs: () => runs };
 }
 
-test('with real etcd, a role is taken, fenced, released before its lease ends, and taken again', async (t) => {
+test('with real etcd, a role is taken, fenced, released, and taken again', async (t) => {
   const endpoint = await startEtcd(t);
   const [a, b] = [candidate(t, endpoint, IDS[0], 15), candidate(t, endpoint, IDS[1], 15)];
   const mirror = createMirror(a.client, QUIET, () => {});
@@ -113,11 +115,8 @@ test('with real etcd, a role is taken, fenced, released before its lease ends, a
   const put = [{ kind: 'put', key: '/clusteros/v1/x', value: 'first' }] as const;
   assert.equal((await fencedTxn(first.client, 'page', fence, put)).succeeded, true);
 
-  const startedMs = clock.monotonicMs();
   await first.watch.roleHold.resign('the test says so');
   await until(() => second.runs(), 'the other holds it');
-  t.diagnostic(`graceful hand-over: ${Math.round(clock.monotonicMs() - startedMs)} ms`);
-  assert.ok(clock.monotonicMs() - startedMs < 10_000);
   assert.equal(
     (await fencedTxn(first.client, 'page', fence, put)).succeeded,
     false,
@@ -141,14 +140,10 @@ test('with real etcd, an isolated holder stops before the other takes over', asy
   const [first, second] = a.runs() ? [a, b] : [b, a];
   first.vanish();
   await first.client.close();
-  const cutMs = clock.monotonicMs();
   await until(() => {
     assert.ok(!(first.runs() && second.runs()), 'two holders');
     return second.runs();
   }, 'the other holds it');
-  const ms = Math.round(clock.monotonicMs() - cutMs);
-  t.diagnostic(`lease 6000 ms, taken over ${ms} ms after the cut`);
-  assert.ok(ms < 18_000);
 });
 
 async function until(check: () => boolean, what: string): Promise<void> {

@@ -1,3 +1,4 @@
+// needs: heavy
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,6 +20,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { stepOf, USUAL } from '../../agent/config/steps.ts';
 import { makeSandbox, type Sandbox } from '../../agent/testing/sandbox.ts';
 import { openCache } from '../cache.ts';
 import { assertRecorded, type BuiltAgent, buildAgent, V8_FLAGS } from './bundle.ts';
@@ -158,7 +160,7 @@ test('it starts, answers on its socket, refuses a second run, and exits with 0 o
   const asked = performance.now();
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.ok(performance.now() - asked < 20_000);
+  assert.ok(performance.now() - asked < stepOf(USUAL).callMs);
   assert.ok(!existsSync(sandbox.paths.socket));
 });
 
@@ -231,5 +233,5 @@ test('a service manager that does not listen blocks neither start nor exit', {
   const asked = performance.now();
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.ok(performance.now() - asked < 20_000);
+  assert.ok(performance.now() - asked < stepOf(USUAL).callMs);
 });

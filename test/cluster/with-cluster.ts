@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
+import type { StepName } from '../../agent/config/settings.ts';
 import { clock } from '../../build/host.ts';
 import {
   createNamespaceCluster,
@@ -9,20 +10,29 @@ import {
 } from './namespaces/cluster.ts';
 import { transcribe } from './transcript.ts';
 
+interface ScenarioOptions extends NamespaceOptions {
+  /**
+   * Pinned at `normal` unless given: on a busy machine, timers that adapt restart etcd at any moment. `as-set` leaves
+   * them to the settings.
+   */
+  readonly timers?: StepName | 'as-set';
+}
+
 /**
  * One scenario on hosts of its own, which are gone afterwards however it ends. A failure prints the transcript,
  * as does the end of a test's time. With `CLUSTEROS_KEEP_RIG=1` the hosts stay until a file is removed.
  */
 export async function withCluster(
   t: TestContext,
-  options: NamespaceOptions,
+  { timers = 'normal', ...options }: ScenarioOptions,
   scenario: (cluster: NamespaceCluster) => Promise<void>,
 ): Promise<void> {
   if (process.getuid?.() !== 0) {
     t.skip('network namespaces need root');
     return;
   }
-  const cluster = await createNamespaceCluster(options);
+  const pinned = timers === 'as-set' ? {} : { CLUSTEROS_CONSENSUS_TIMERS: timers };
+  const cluster = await createNamespaceCluster({ ...options, commonEnvironment: pinned });
   let ended = false;
   const show = async () => {
     ended = true;

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines, heavy
 /** What SLURM remembers of its jobs, in containers of an image with the layer `accounting`. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// needs: images, cpu 1.4, memory 3 GiB
+// needs: images, cpu 1.4, memory 3 GiB, deadlines
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -102,7 +102,7 @@ describe('the quick cluster under Docker', () => {
     const machine = mountsOfMachine();
     const document = await clusteros(
       ...['up', '--nodes', String(NODES), '--image', image.image, '--subnet', SUBNET],
-      ...['--limit', String(UP_LIMIT_S)],
+      ...['--limit', String(UP_LIMIT_S), '--env', 'CLUSTEROS_CONSENSUS_TIMERS=normal'],
     );
     assert.deepEqual(
       document.nodes.map(({ name, address, state }: Record<string, string>) => [name, address, state]),
@@ -110,7 +110,6 @@ describe('the quick cluster under Docker', () => {
     );
     const nodes = await views();
     assert.equal(new Set(nodes.map(({ agent }) => agent.cluster.uuid)).size, 1);
-    // On a busy machine a voter may be restarting its etcd for slower timers.
     const areReady = async () => {
       for (const { name, agent } of await views()) {
         assert.equal(agent.state, 'ready', `${name}: ${JSON.stringify(agent)}`);

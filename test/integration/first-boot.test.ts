@@ -25,7 +25,9 @@ describe('the first boot', () => {
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  describe('from a seed, with power cuts at random moments', () => {
+  describe('from a seed, with power cuts at random moments', {
+    skip: depth('a first boot with power cuts', 4),
+  }, () => {
     let key: string;
     let machine: Machine;
     before(async () => {

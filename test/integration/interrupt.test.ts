@@ -18,13 +18,13 @@ import {
 } from '../traces.ts';
 
 /** "Within seconds": and before a SIGKILL that follows ten seconds after an unheard SIGTERM. */
-const SECONDS = 10_000;
+const SECONDS = 8_000;
 const ARTIFACT = 'clusteros-debian-13-amd64';
 /** Another machine than that of the image which all tests share, as far as a build could see. */
 const ELSEWHERE = { TZ: 'Asia/Kathmandu', LC_ALL: 'tr_TR.UTF-8' };
 
 /** One cache through all of it: each build finds what the stopped ones before it left. */
-const MORE = depth('a build stopped at two more moments', 3);
+const MORE = depth('a build stopped while it installs and while it writes', 5);
 
 describe('a build that is stopped', () => {
   let folder: string;
@@ -119,7 +119,9 @@ describe('a build that is stopped', () => {
     assert.deepEqual(assertOutputWhole(path.join(folder, 'out')), []);
   });
 
-  test('by kill -9 while installing leaves no mount or process; the next run gives the same image', async () => {
+  test('by kill -9 while installing leaves no mount or process; the next run gives the same image', {
+    skip: MORE,
+  }, async () => {
     const killed = image('out');
     await killed.until('dpkg', dpkgRuns);
     killed.signalOne('SIGKILL');

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines, heavy
 /** Programs of many processes, in containers of an image with the layer `mpi`. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// needs: images, cpu 2, memory 7 GiB
+// needs: images, cpu 2, memory 7 GiB, deadlines, heavy
 /** Notebooks as pods of a real k3s (test/cluster/k3s/real-image.ts), with a real browser. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

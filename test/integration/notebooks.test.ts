@@ -1,4 +1,4 @@
-// needs: images, cpu 1.5, memory 5 GiB
+// needs: images, cpu 1.5, memory 5 GiB, deadlines, heavy
 /** The course of docs/people.md, in containers, with a real browser on their LAN. */
 import assert from 'node:assert/strict';
 import * as path from 'node:path';

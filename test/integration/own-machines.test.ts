@@ -1,4 +1,4 @@
-// needs: cpu 1.5, memory 2 GiB
+// needs: cpu 1.5, memory 2 GiB, heavy
 import assert from 'node:assert/strict';
 import { chmodSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// needs: images, cpu 1.5, memory 4 GiB
+// needs: images, cpu 1.5, memory 4 GiB, deadlines, heavy
 /** Pods in containers of an image with a real k3s: see test/cluster/k3s/real-image.ts. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

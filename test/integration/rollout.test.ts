@@ -1,3 +1,4 @@
+// needs: cpu 0.4, deadlines
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines
 /** Users who submit more jobs than SLURM can take, in containers of the image. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

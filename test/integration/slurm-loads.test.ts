@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines
 /** The queue with more kinds of jobs, loads and faults than slurm.test.ts has, in containers of the image. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 2 GiB
+// needs: images, cpu 1, memory 2 GiB, deadlines
 /** What operators do to the queue, in containers of the image, while jobs run that witness themselves. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -9,12 +9,15 @@ import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { type Accepted, eachRanOnce, queueOn, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
+import { depth } from '../depth.ts';
 
 const ROLE = 'slurm-controller';
 const LIMIT_MS = 240_000;
 const SOON = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
 
-describe('SLURM for its operators', () => {
+describe('SLURM for its operators', {
+  skip: depth('settings of SLURM, a key rotation under jobs, a leaving node, GPUs', 4),
+}, () => {
   let cluster: DockerCluster;
   let end: (() => Promise<void>) | undefined;
   const nodes = () => cluster.machines;

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines
 /** An operator restarts machines and daemons, in containers of the image, while jobs come and go. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines
 /**
  * Machines with jobs that lose power, network, time, disk, room on it, processors, or their name, in containers of the
  * image. SLURM is not informed.

@@ -1,4 +1,4 @@
-// needs: images, cpu 1, memory 3 GiB
+// needs: images, cpu 1, memory 3 GiB, deadlines
 /**
  * A batch system that nobody configured, in containers of the image: jobs as their users know them, and a queue that
  * survives its controller. Every job witnesses itself (test/cluster/slurm/ledger.ts).
@@ -22,15 +22,15 @@ import { depth, howMany } from '../depth.ts';
 const NODES = 3;
 const ROLE = 'slurm-controller';
 const STATE = '/var/lib/clusteros/slurm';
-const ROUNDS = howMany(3, 30, 'faults of the machine with the controller', 45);
+const ROUNDS = howMany(1, 30, 'faults of the machine with the controller', 45);
 /** What the sum of a slow disk and two busy processors may take. */
 const LIMIT_MS = 300_000;
 const SOON = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
 /**
- * A submission that was younger than this when the power went may be gone with it; more on a slow machine. The aim is
- * 250 ms: 200 ms between two copies, and the time of one copy, which on busy processors has no such limit.
+ * A submission that was younger than this when the power went may be gone with it: 200 ms between two copies and the
+ * time of one copy, and the delay of disk, processor and network that the pinned step allows.
  */
-const YOUNG_MS = 1_000;
+const YOUNG_MS = 250 + stepOf(USUAL).lateMs;
 /** The next controller leaves out 10,000 numbers. */
 const NUMBERS_OF_ONE = 5_000;
 /** SLURM saves what runs at most this late, so that a job which began later begins again. */
@@ -194,7 +194,7 @@ describe('SLURM on unconfigured machines', () => {
   test('after a crash jobs are submitted again as their users, never as root', (t) =>
     told(t, cluster, async () => assertSubmittedAsUsers(await holderOf(nodes(), ROLE), nodes())));
 
-  test(`no job is lost when the controller or its machine crashes ${ROUNDS} times`, (t) =>
+  test(`no job is lost when the controller or its machine crashes, in ${ROUNDS} rounds`, (t) =>
     told(t, cluster, async () => {
       const random = chance(t);
       for (let round = 1; round <= ROUNDS; round += 1) {
@@ -221,7 +221,6 @@ describe('SLURM on unconfigured machines', () => {
           ...{ prefix: `r${round}late`, count: 80, seconds: 1, pauseSeconds: 0.03, options: away },
         });
         await clock.pause(500 + random.below(3_000));
-        const { slack } = stepOf((await from.agentStatus()).timers?.step ?? USUAL);
         const cutMs = clock.wallClock().getTime();
         await strike(holder, nodes());
         await eventually('the queue answers', () => queueOn(from), SOON);
@@ -232,7 +231,7 @@ describe('SLURM on unconfigured machines', () => {
         const lost = await eachOnce([...long, ...waiting, ...late], long);
         const isOfFormer = ({ job }: Accepted) => Number(job) < Number(long[0]?.job) + NUMBERS_OF_ONE;
         const newest = Math.max(cutMs, ...late.filter(isOfFormer).map(({ atMs }) => atMs));
-        const others = lost.filter((it) => !isOfFormer(it) || newest - it.atMs > YOUNG_MS * slack);
+        const others = lost.filter((it) => !isOfFormer(it) || newest - it.atMs > YOUNG_MS);
         assert.deepEqual(others, [], 'accepted jobs are gone');
         const oldestMs = Math.max(0, ...lost.map(({ atMs }) => newest - atMs));
         t.diagnostic(

@@ -1,3 +1,4 @@
+// needs: cpu 0.2, deadlines
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as plainRequest } from 'node:http';

@@ -19,6 +19,8 @@ interface HostMachineOptions extends MachineOptions {
   readonly containers?: boolean;
   /** Files below /usr/lib that this machine does not have. */
   readonly files?: readonly LayerFile[];
+  /** Variables that stay when a machine is added with an `environment` of its own. */
+  readonly commonEnvironment?: Readonly<Record<string, string>>;
   /** shiftClock works. */
   readonly agentClock?: boolean;
 }
@@ -117,7 +119,8 @@ function clusterIn(
       return found;
     },
     async add(more = {}) {
-      const wish = { ...usual, ...more };
+      const { commonEnvironment, environment, ...rest } = { ...usual, ...more };
+      const wish = { ...rest, environment: { ...commonEnvironment, ...environment } };
       const number = machines.length + 1;
       const name = more.name ?? `n${number}`;
       if (!/^[a-z][a-z0-9-]{0,12}$/.test(name) || machines.some((each) => each.name === name)) {

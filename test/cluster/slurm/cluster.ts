@@ -1,4 +1,6 @@
 /** Three containers of the image that are one cluster and take jobs. */
+import type { StepName } from '../../../agent/config/settings.ts';
+import { USUAL } from '../../../agent/config/steps.ts';
 import { findEngine } from '../../../build/docker/engine.ts';
 import { findImage } from '../../../build/docker/image.ts';
 import { testEngine } from '../../docker/engine.ts';
@@ -25,16 +27,18 @@ interface SlurmOptions {
   readonly built?: Pick<TestImage, 'image'>;
   /** Lines of slurm.conf. */
   readonly extra?: readonly string[];
+  /** Pinned unless given; see `withCluster`. */
+  readonly timers?: StepName | 'auto';
 }
 
 /** @throws Error when they are not one cluster within five minutes, or not idle in SLURM after five more */
 export async function slurmCluster(
   name: string,
   subnet: string,
-  { built, extra = [] }: SlurmOptions = {},
+  { built, extra = [], timers = USUAL }: SlurmOptions = {},
 ): Promise<SlurmCluster> {
   const settings = {
-    consensus: { expect: NODES },
+    consensus: { expect: NODES, timers },
     ...(extra.length === 0 ? {} : { workloads: { 'slurm-controller': { extra } } }),
   };
   const { cluster, beside, end } = await containers({ name, subnet, settings, machines: NODES, built });

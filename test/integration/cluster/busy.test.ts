@@ -17,7 +17,7 @@ test('three machines under heavy load keep one quorum and answer status', {
 }, async (t) => {
   await withCluster(
     t,
-    { hosts: 3, seed: { key: newKey(), nodeYaml: 'consensus: { expect: 3 }' } },
+    { hosts: 3, timers: 'as-set', seed: { key: newKey(), nodeYaml: 'consensus: { expect: 3 }' } },
     async ({ machines }) => {
       const before = await formCluster(machines);
       const checker = createChecker();

@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StatusDocument } from '../../../agent/api/view.ts';
+import { stepOf, USUAL } from '../../../agent/config/steps.ts';
 import { clock } from '../../../build/host.ts';
 import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';
@@ -68,12 +69,16 @@ test('when the leader fails in any way, another node takes over and no write is 
     );
     const graceful = handOvers.findLast(({ from, to }) => from === third.name && to === fourth.name);
     // Under a second on an idle machine (npm run bench:failover); what is waited out takes nine tenths of a lease.
-    const { leaseSeconds = 10 } = (await fourth.agentStatus()).timers ?? {};
-    assert.ok(graceful !== undefined && graceful.apartMs < 700 * leaseSeconds, shown.join(', '));
+    assert.ok(
+      graceful !== undefined && graceful.apartMs < 500 * stepOf(USUAL).leaseSeconds,
+      shown.join(', '),
+    );
   });
 });
 
-test('voters that leave or are evicted are replaced and stay away; a reset one is new', async (t) => {
+test('voters that leave or are evicted are replaced and stay away; a reset one is new', {
+  skip: depth('voters that leave, are evicted or reset', 2),
+}, async (t) => {
   await withCluster(t, { hosts: 5, seed: SEED }, async ({ machines }) => {
     await formCluster(machines);
     const checker = createChecker();

@@ -24,7 +24,6 @@ import { withCluster } from '../../cluster/with-cluster.ts';
 const SPREAD_MS = 8_000;
 /** Nothing is set, so what the rig switches off runs as well. */
 const AS_INSTALLED = { CLUSTEROS_WORKLOADS_NODE_METRICS_ENABLED: '' };
-/** On a busy machine the voters restart their etcd for slower timers, often just after the cluster has formed. */
 const SOON = { deadlineMs: 120_000, everyMs: 1_000 };
 const SERVICE = '10.42.255.1';
 /** etcd's two, the metrics of agent and machine, the status page, Serf's RPC. */

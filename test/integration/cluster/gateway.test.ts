@@ -65,10 +65,10 @@ for (const shared of ['10.99.200.1', 'fd00:5::200']) {
 async function loseEachNode(t: TestContext, shared: string): Promise<void> {
   const isSix = bitsOf(shared) === 128;
   // The aim is that of quiet machines: busy ones would agree on a longer lease.
-  const settings = { consensus: { expect: 3, timers: 'fast' }, expose: { page: 443, address: shared } };
+  const settings = { consensus: { expect: 3 }, expose: { page: 443, address: shared } };
   const seed = { key: newKey(), nodeYaml: JSON.stringify(settings) };
   const files = gateway.files.filter(({ path }) => path === ANNOUNCE);
-  await withCluster(t, { hosts: isSix ? 0 : 4, seed, files }, async (cluster) => {
+  await withCluster(t, { hosts: isSix ? 0 : 4, seed, files, timers: 'fast' }, async (cluster) => {
     const giveAddress = async (it: Machine) => {
       if (isSix)
         await it.must(['ip', 'address', 'replace', `fd00:5::${it.name.slice(1)}/64`, 'dev', 'eth0', 'nodad']);

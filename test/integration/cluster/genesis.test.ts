@@ -14,6 +14,7 @@ import type { HostMachine } from '../../cluster/namespaces/machine.ts';
 import { step } from '../../cluster/step.ts';
 import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const WAIT_MS = 300_000;
 /** Longer than a node without an expected size waits for others. */
@@ -86,7 +87,9 @@ test('of six expected machines, four start a cluster and three do not', async (t
   });
 });
 
-test('two clusters without an expected size merge unless both hold data', async (t) => {
+test('two clusters without an expected size merge unless both hold data', {
+  skip: depth('two clusters that meet', 3),
+}, async (t) => {
   await withCluster(t, { hosts: 2, seed: { key: newKey() } }, async (cluster) => {
     const [one, two] = [...cluster.machines] as [HostMachine, HostMachine];
     const both = [one, two];

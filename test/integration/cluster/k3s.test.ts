@@ -23,7 +23,9 @@ const ROLE = 'k3s-api';
 const SOON = { deadlineMs: 600_000, everyMs: 500 };
 const RESTORES = howMany(0, 1, 'all servers of Kubernetes go back to a snapshot', 2);
 
-test('one Kubernetes forms, and recovers automatically after every loss', async (t) => {
+test('one Kubernetes forms, and recovers automatically after every loss', {
+  skip: depth('Kubernetes with a stand-in for k3s, through every loss', 5),
+}, async (t) => {
   const seed = { key: newKey(), nodeYaml: 'consensus: { expect: 4 }\n' };
   await withCluster(t, { hosts: 4, seed, ...k3sHosts() }, async (cluster) => {
     const { machines } = cluster;

@@ -18,7 +18,9 @@ import { depth } from '../../depth.ts';
 
 const LONG_MS = 420_000;
 
-test('machines join by token, and a key rotation loses neither writes nor offline nodes', async (t) => {
+test('machines join by token, and a key rotation loses neither writes nor offline nodes', {
+  skip: depth('tokens, and a key rotation with an offline node', 4),
+}, async (t) => {
   await withCluster(t, { hosts: 3, agentClock: true, seed: { key: newKey() } }, async (cluster) => {
     const voters = [...cluster.machines];
     const [first] = voters;

@@ -36,7 +36,9 @@ const OPTIONS = {
   agentClock: true,
 };
 
-test('five machines survive kills, loss, new addresses and disk faults without losing a write', async (t) => {
+test('five machines survive kills, loss, new addresses and disk faults without losing a write', {
+  skip: depth('kills, loss, new addresses and disk faults of five machines', 4),
+}, async (t) => {
   await withCluster(t, OPTIONS, async (cluster) => {
     const { machines } = cluster;
     await formCluster(machines);

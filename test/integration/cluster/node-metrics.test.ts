@@ -41,7 +41,6 @@ test('every node has an exporter on the mesh, even when the agent fails', async 
       COULD_NOT_CONNECT,
     );
 
-    // On a busy host etcd restarts once, with slower timers.
     await eventuallyHolds('only what is listed is open', () => onlyWhatIsListed(one, holder), SOON);
 
     const pid = await exporterOf(one);

@@ -16,6 +16,7 @@ import type { NamespaceCluster } from '../../cluster/namespaces/cluster.ts';
 import { cutOneWay } from '../../cluster/one-way.ts';
 import { eventually, throughout } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const HEALED_MS = 240_000;
 
@@ -63,7 +64,9 @@ test('in a partition the minority stops its role before the majority starts it',
   });
 });
 
-test('cut voters, a flapping link and a suspended agent never cause a second holder', async (t) => {
+test('cut voters, a flapping link and a suspended agent never cause a second holder', {
+  skip: depth('cut voters, a flapping link and a suspended agent', 2),
+}, async (t) => {
   await withCluster(t, { hosts: 5, seed: { key: newKey() } }, async (cluster) => {
     const { machines } = cluster;
     await formCluster(machines);

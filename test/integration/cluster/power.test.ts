@@ -12,8 +12,11 @@ import { describeReport } from '../../cluster/checker-report.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
-test('five machines stay one cluster after a power loss and after rolling reboots', async (t) => {
+test('five machines stay one cluster after a power loss and after rolling reboots', {
+  skip: depth('a power loss and rolling reboots of five machines', 2),
+}, async (t) => {
   await withCluster(t, { hosts: 5, seed: { key: newKey() } }, async ({ machines }) => {
     const before = (await formCluster(machines)).map(whatStays);
     const checker = createChecker();

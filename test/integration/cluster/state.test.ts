@@ -11,6 +11,7 @@ import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const FOLDER = 'page/state';
 const MOVE = { timeoutMs: 150_000 };
@@ -63,7 +64,9 @@ test("the next holder has the last one's data, after a power cut or a move", asy
   });
 });
 
-test('a role with state leaves a node whose disk is full', async (t) => {
+test('a role with state leaves a node whose disk is full', {
+  skip: depth('a holder with a full disk', 1),
+}, async (t) => {
   const nodeYaml = 'consensus: { expect: 3 }\n';
   const options = { hosts: 3, diskMiB: 600, seed: { key: newKey(), nodeYaml }, edit: withState };
   await withCluster(t, options, async ({ machines }) => {

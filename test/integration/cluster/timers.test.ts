@@ -15,7 +15,7 @@ const isSlow = (step = USUAL) => compareSteps(step, 'slow') >= 0;
 test('slower timers of one voter apply to all, one etcd at a time, without losing writes', async (t) => {
   await withCluster(
     t,
-    { hosts: 3, seed: { key: newKey(), nodeYaml: 'consensus: { expect: 3 }' } },
+    { hosts: 3, timers: 'as-set', seed: { key: newKey(), nodeYaml: 'consensus: { expect: 3 }' } },
     async ({ machines }) => {
       await formCluster(machines);
       const checker = createChecker();
