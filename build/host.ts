@@ -9,6 +9,7 @@ export { download } from './host/download.ts';
 export { ENDS_WITH_US, IN_OWN_NAMESPACES } from './host/ends-with-us.ts';
 export * as files from './host/files.ts';
 export * as imageStream from './host/image-stream.ts';
+export { withManual } from './host/manual-place.ts';
 export * as network from './host/network.ts';
 export * as places from './host/places.ts';
 export {

@@ -9,7 +9,7 @@ import {
   exitCodeOf,
   OperatorError,
 } from '../errors.ts';
-import { COMMAND, clock, interrupted } from '../host.ts';
+import { COMMAND, clock, interrupted, withManual } from '../host.ts';
 import { showSteps, silentProgress } from '../progress.ts';
 import { secretIn } from '../secrets.ts';
 import { registerAgent } from './agent.ts';
@@ -24,7 +24,6 @@ import { registerImage } from './image.ts';
 import { registerInit } from './init.ts';
 import { listenForStop } from './interrupt.ts';
 import { registerSignKey } from './key.ts';
-import { withManual } from './manual-place.ts';
 import { registerPlan } from './plan.ts';
 import { registerCompletion, registerManual } from './reference.ts';
 import { registerRelease } from './release.ts';
