@@ -81,6 +81,8 @@ function source({ name, diskBytes }: PackerInputs): HclItem {
         ssh_username: GUEST_USER,
         ssh_private_key_file: of('ssh_private_key_file'),
         ssh_timeout: '30m',
+        // ssh.socket answers before cloud-init has made the account, and Packer would give up after ten refusals.
+        ssh_handshake_attempts: 300,
         shutdown_command: `sudo sh ${GUEST_FOLDER}/provision/leave.sh`,
         shutdown_timeout: '30m',
       }),

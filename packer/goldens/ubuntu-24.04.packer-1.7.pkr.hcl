@@ -87,11 +87,12 @@ source "qemu" "clusteros" {
     "${var.seed}/meta-data",
   ]
 
-  ssh_username         = "clusteros-build"
-  ssh_private_key_file = var.ssh_private_key_file
-  ssh_timeout          = "30m"
-  shutdown_command     = "sudo sh /tmp/clusteros/provision/leave.sh"
-  shutdown_timeout     = "30m"
+  ssh_username           = "clusteros-build"
+  ssh_private_key_file   = var.ssh_private_key_file
+  ssh_timeout            = "30m"
+  ssh_handshake_attempts = 300
+  shutdown_command       = "sudo sh /tmp/clusteros/provision/leave.sh"
+  shutdown_timeout       = "30m"
 }
 
 build {
