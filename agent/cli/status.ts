@@ -5,6 +5,7 @@ import { leaderWords } from '../api/status-words.ts';
 import type { StatusDocument } from '../api/view.ts';
 import type { RoleView, WorkloadView } from '../api/work-view.ts';
 import { DEFAULT_SETTINGS } from '../config/settings.ts';
+import { refusalWords } from '../discovery/misunderstood.ts';
 import { AgentError, describeError, type ExitName } from '../errors.ts';
 import { clock } from '../host.ts';
 import type { Condition } from '../node/status.ts';
@@ -241,11 +242,11 @@ function hereLines(
 }
 
 function refusalLines({ refusals = [] }: StatusDocument, now: Date): string[] {
-  return refusals.slice(0, REFUSALS).flatMap(({ address, reason, times, last }) => {
+  return refusals.slice(0, REFUSALS).flatMap(({ address, code, reason, times, last }) => {
     const often = times === 1 ? '' : `, ${times} times`;
     return wrapped(
       '  ',
-      `${address}: failed authentication: ${reason} (${ago(last, now)} ago${often})`,
+      `${address}: ${refusalWords({ code, reason })} (${ago(last, now)} ago${often})`,
       WIDTH,
     );
   });

@@ -8,6 +8,7 @@ import { type Card, cardSchema } from '../records/card.ts';
 import { isForNewer } from '../records/records.ts';
 import type { SignedCard } from '../records/signed-card.ts';
 import { isUsable } from './ip.ts';
+import { withVersions } from './misunderstood.ts';
 
 export const CARD_BYTES = 4 * 1024;
 
@@ -141,12 +142,13 @@ function readCard(bytes: Buffer): ReadCard {
   } catch {
     return refuse('malformed', 'its card is not JSON');
   }
-  if (isForNewer(value)) return refuse('newer', 'its card was written for a newer Cluster-OS');
+  if (isForNewer(value))
+    return refuse('newer', withVersions('its card was written for a newer Cluster-OS', bytes));
   const parsed = cardSchema.safeParse(value);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     const place = issue?.path.slice(0, 4).join('.') || 'card';
-    return refuse('malformed', `its card has an unknown format: ${place.slice(0, 40)}`);
+    return refuse('malformed', withVersions(`its card has an unknown format: ${place.slice(0, 40)}`, bytes));
   }
   return { card: parsed.data };
 }

@@ -1,5 +1,6 @@
 import type { Log } from '../log.ts';
 import { wallTimes } from '../wall-time.ts';
+import { refusalWords } from './misunderstood.ts';
 
 /** A peer that was refused, or that refused us. For status; it does not affect the readiness of the node. */
 export interface Refusal {
@@ -21,7 +22,7 @@ interface Kept extends Omit<Refusal, 'first' | 'last'> {
 }
 
 export interface Refusals {
-  /** Take note, and log `failed authentication: <reason>` at most once per peer, code and minute. */
+  /** Take note, and log it at most once per peer, code and minute. */
   record(address: string, code: string, reason: string): void;
   /** The latest first. */
   list(): readonly Refusal[];
@@ -59,7 +60,7 @@ export function createRefusals({ log, now, wallClock }: RefusalDeps): Refusals {
       const before = known.get(key);
       const due = before === undefined || now() - before.loggedMs >= MINUTE_MS;
       const logged = due && mayLog();
-      if (logged) log.warning(`failed authentication: ${reason}`, { peer: address });
+      if (logged) log.warning(refusalWords({ code, reason }), { peer: address });
       // Deleted and set again, so that the order of the map is that of the last refusals.
       known.delete(key);
       known.set(key, {

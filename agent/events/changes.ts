@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { shownCard } from '../discovery/card.ts';
+import { refusalWords } from '../discovery/misunderstood.ts';
 import type { Refusal } from '../discovery/refusals.ts';
 import type { Resources } from '../engine/resources.ts';
 import type { Condition } from '../node/status.ts';
@@ -159,7 +160,7 @@ function newRefusals({ refusals: old = [] }: Observed, { refusals: now = [] }: O
     .reverse()
     .map(({ address: from, code, reason }) => ({
       kind: 'peer.refused',
-      summary: `${from} failed authentication: ${reason}`,
+      summary: `${from} ${refusalWords({ code, reason })}`,
       details: { address: from, code },
     }));
 }

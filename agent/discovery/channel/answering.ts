@@ -2,6 +2,7 @@ import { AgentError } from '../../errors.ts';
 import type { PskRequest } from '../../host/peer-tls.ts';
 import type { SignedCard } from '../../records/signed-card.ts';
 import { type CardVerdict, verifyCard } from '../card.ts';
+import { withVersions } from '../misunderstood.ts';
 import {
   decodeRequest,
   encodeAnswer,
@@ -37,7 +38,7 @@ export async function answerRequest(
   if (self?.card === undefined) return refuse(NOT_READY, false);
   const request = decodeRequest(body);
   if (request === undefined) {
-    return refuse({ code: 'malformed', reason: 'its request has an unknown format' });
+    return refuse({ code: 'malformed', reason: withVersions('its request has an unknown format', body) });
   }
   const entry = entryOf(identity);
   if (entry.token !== undefined && request.kind !== ENROLMENT) {

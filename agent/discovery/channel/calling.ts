@@ -1,4 +1,5 @@
 import { peerTls } from '../../host.ts';
+import { withVersions } from '../misunderstood.ts';
 import { judgePeer } from './answering.ts';
 import { BODY_BYTES, decodeAnswer, encodeRequest, introduce, type Refused } from './envelope.ts';
 import { failureInWords, isKeyAlert } from './tls-refusals.ts';
@@ -66,7 +67,11 @@ export async function callPeer(
       return { failed: failureInWords(error) };
     }
     const said = decodeAnswer(got.body);
-    if (said === undefined) return refused({ code: 'malformed', reason: 'its answer has an unknown format' });
+    if (said === undefined)
+      return refused({
+        code: 'malformed',
+        reason: withVersions('its answer has an unknown format', got.body),
+      });
     if ('refused' in said) {
       const { code, reason, address: elsewhere } = said.refused;
       const signer = said.signer && judgePeer(self, said.signer, 'server', got.exported, address, entry);
