@@ -1,6 +1,6 @@
 import { ANSWER_MS, writeLastKnown } from './api/last-known.ts';
 import { serveApi } from './api/server.ts';
-import { type StatusDocument, statusDocument } from './api/view.ts';
+import { type ClusterView, type StatusDocument, statusDocument } from './api/view.ts';
 import type { ClusterPart } from './cluster/cluster.ts';
 import { nodeName } from './config/name.ts';
 import { renderIssue } from './console/issue.ts';
@@ -75,11 +75,7 @@ export async function runDaemon({
     status = look();
     return status;
   };
-  const api = await serveApi(
-    paths,
-    () => ({ status: refresh(), info: infoFrom(facts, status, paths), view: cluster?.view() }),
-    cluster?.api,
-  );
+  const api = await serveApi(paths, () => snapshotOf(facts, refresh(), paths, cluster?.view()), cluster?.api);
   const publish = createPublisher(paths, log);
   let minutes = 0;
   const stopReleasing = clock.every(RELEASE_MS, () => {
@@ -229,8 +225,9 @@ function aboutNode(
   };
 }
 
-function infoFrom(facts: Facts | undefined, status: Status, paths: Paths) {
-  return infoOf(status.name, identityOf(facts), facts?.settings.settings, paths);
+function snapshotOf(facts: Facts | undefined, status: Status, paths: Paths, view?: ClusterView) {
+  const info = infoOf(status.name, identityOf(facts), facts?.settings.settings, paths, view?.timers);
+  return { status, info, view };
 }
 
 function identityOf(facts: Facts | undefined) {

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
-import { COMMAND, files, run, SUDO_COMMAND } from '../build/host.ts';
+import { COMMAND, files, run, SUDO_COMMAND, thisMachine, tryRun } from '../build/host.ts';
 import type { Intent } from '../build/may-write.ts';
+import { isFirstIso, matchesSerial, mayBeFirstFat } from './first-volumes.ts';
 import { SEED_LABEL, type SeedFile, volumeId } from './seed.ts';
 
 export const SEED_FORMATS = ['iso', 'fat'] as const;
@@ -13,6 +14,7 @@ const EPOCH = 1_767_225_600;
 const FAT_KIB = 4096;
 /** An unused sector after the volume, by which we recognize a volume that was not edited. */
 const TAIL = 2048;
+const MOST_FILES = 7;
 const TAIL_WORDS = 'clusteros-build wrote this seed; sha256:';
 
 /**
@@ -48,7 +50,7 @@ export async function writeVolume(
 /** For the gateway, before a volume is written where the operator says. */
 export const SEED_INTENT: Intent = {
   what: 'the seed',
-  ours: isOwnVolume,
+  ours: async (bytes) => isOwnVolume(bytes) || isFirstIso(bytes) || (await isFirstFat(bytes)),
   onDevice: (device: string) =>
     `${COMMAND} seed --format fat --output seed.img; ${SUDO_COMMAND} flash ${device} seed.img`,
 };
@@ -62,6 +64,27 @@ function withTail(volume: Buffer): Buffer {
 /** Whether bytes are one of our volumes, unchanged: files added to a FAT volume by hand would be lost. */
 function isOwnVolume(bytes: Buffer): boolean {
   return bytes.length > TAIL && withTail(bytes.subarray(0, -TAIL)).equals(bytes);
+}
+
+async function isFirstFat(bytes: Buffer): Promise<boolean> {
+  if (!mayBeFirstFat(bytes)) return false;
+  const work = await files.makeWorkFolder(thisMachine.tmpdir(), 'clusteros-seed');
+  try {
+    const image = path.join(work, 'image');
+    await files.writeAtomic(image, bytes, 0o600);
+    const { stdout } = await tryRun(['mdir', '-/', '-a', '-b', '-i', image, '::']);
+    const names = stdout.split('\n').filter((name) => name !== '' && name !== '::/clusteros/');
+    if (names.length > MOST_FILES) return false;
+    const found: SeedFile[] = [];
+    for (const name of names)
+      found.push({
+        path: name.slice('::/'.length),
+        text: (await tryRun(['mtype', '-i', image, name])).stdout,
+      });
+    return matchesSerial(bytes, found);
+  } finally {
+    await files.remove(work);
+  }
 }
 
 function isoArgv(tree: string, image: string): string[] {

@@ -32,7 +32,11 @@ export function netplanValues() {
     const wanted = ['true or false', ...words].join(', or ');
     return z
       .union(
-        [z.boolean(), stringThat((it) => isFlag(it) || words.includes(it), wanted)],
+        [
+          z.boolean(),
+          stringThat((it) => isFlag(it) || words.includes(it), wanted),
+          ...words.map((it) => z.literal(it)),
+        ],
         `expected ${wanted}`,
       )
       .transform((it) => (typeof it === 'string' && isFlag(it) ? TRUE.test(it) : it));

@@ -1,5 +1,6 @@
 import { nodeName } from '../config/name.ts';
 import { DEFAULT_SETTINGS, settingFields } from '../config/settings.ts';
+import { stepOf, USUAL } from '../config/steps.ts';
 import { AgentError } from '../errors.ts';
 import { network } from '../host.ts';
 import { shortHash } from '../identity/identity.ts';
@@ -44,6 +45,9 @@ function renderInfo(it: Info): string {
   ]);
 }
 
+const { graceSeconds, leaseSeconds } = stepOf(USUAL);
+const USUAL_SPANS = { consensus: { grace: graceSeconds }, roles: { lease: leaseSeconds } };
+
 /** Only changed settings; `--json` prints all of them. */
 function settingsWords(settings: Info['settings']): string {
   if (settings === undefined) return 'invalid; see node-agent status';
@@ -51,7 +55,9 @@ function settingsWords(settings: Info['settings']): string {
     JSON.stringify(path.reduce((inner, key) => (inner as Record<string, unknown>)?.[key], tree));
   const set = settingFields().flatMap(({ path }) => {
     const value = valueIn(settings, path);
-    return value === valueIn(DEFAULT_SETTINGS, path) ? [] : [`${path.join('.')}: ${value}`];
+    return value === valueIn(DEFAULT_SETTINGS, path) || value === valueIn(USUAL_SPANS, path)
+      ? []
+      : [`${path.join('.')}: ${value}`];
   });
   return set.length === 0 ? 'all defaults' : set.join(`\n${' '.repeat(13)}`);
 }

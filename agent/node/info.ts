@@ -1,8 +1,11 @@
 import type { Settings } from '../config/settings.ts';
+import { type Step, stepOf, USUAL } from '../config/steps.ts';
 import { processes } from '../host.ts';
 import { type Identity, publicPart } from '../identity/identity.ts';
 import type { Paths } from '../paths.ts';
 import { VERSION } from '../version.ts';
+
+type Spans = Pick<Step, 'graceSeconds' | 'leaseSeconds'>;
 
 /** The document of GET /v1/info: what the node is, as opposed to how it is. Holds no secret. */
 export interface Info {
@@ -11,15 +14,18 @@ export interface Info {
   readonly arch: string;
   readonly name: string;
   readonly identity: ReturnType<typeof publicPart> | undefined;
+  /** With the grace and the lease in effect. */
   readonly settings: Settings | undefined;
   readonly paths: Paths;
 }
 
+/** @param timers of the running agent; else the settings decide, or the usual step */
 export function infoOf(
   name: string,
   identity: Identity | undefined,
   settings: Settings | undefined,
   paths: Paths,
+  timers?: Spans,
 ): Info {
   const { node, arch } = processes.self();
   return {
@@ -28,7 +34,24 @@ export function infoOf(
     arch,
     name,
     identity: identity && publicPart(identity),
-    settings: settings && { ...settings, users: settings.users.map(({ password: _, ...user }) => user) },
+    settings: settings && shown(settings, timers ?? spansOf(settings)),
     paths,
+  };
+}
+
+function spansOf({ consensus: { timers, grace }, roles }: Settings): Spans {
+  const step = stepOf(timers === 'auto' || timers === 'lan' ? USUAL : timers);
+  return {
+    graceSeconds: grace ?? step.graceSeconds,
+    leaseSeconds: Math.max(roles.lease ?? 0, step.leaseSeconds),
+  };
+}
+
+function shown(settings: Settings, { graceSeconds: grace, leaseSeconds: lease }: Spans): Settings {
+  return {
+    ...settings,
+    consensus: { ...settings.consensus, grace },
+    roles: { ...settings.roles, lease },
+    users: settings.users.map(({ password: _, ...user }) => user),
   };
 }

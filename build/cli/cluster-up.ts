@@ -4,6 +4,7 @@ import { bringUp, listNodes, recreate, waitUntilWhole } from '../docker/cluster.
 import { COMPOSE_NEEDED, composeText } from '../docker/compose.ts';
 import { findEngine } from '../docker/engine.ts';
 import { inspectNodes, keptWords, lacks } from '../docker/existing.ts';
+import { isFirstCompose } from '../docker/first-compose.ts';
 import { findImage, idOf, newestArchive, OWN_TAG } from '../docker/image.ts';
 import { assertRunsPods } from '../docker/pods.ts';
 import { addressOf, clusterCommand, DEFAULT_SUBNET, MOST_NODES } from '../docker/spec.ts';
@@ -123,7 +124,8 @@ async function up(context: Context, flags: UpFlags, hasCount: boolean): Promise<
 
 async function compose(context: Context, flags: UpFlags & ComposeFlags): Promise<void> {
   checkFlags(flags);
-  const intent = { what: 'the compose file', ours: isMarked, force: flags.force === true };
+  const ours = (bytes: Buffer) => isMarked(bytes) || isFirstCompose(bytes);
+  const intent = { what: 'the compose file', ours, force: flags.force === true };
   const file = outputFile(flags.output, intent.what);
   await assertMayWrite(file, intent);
   if (flags.image !== undefined && (await files.statOrUndefined(flags.image))?.isFile()) {

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
-import { makePlans, type PlanFlags } from '../definition/make-plan.ts';
+import { makePlans, type PlanFlags, warningsOf } from '../definition/make-plan.ts';
 import { type Plan, TARGETS } from '../definition/plan.ts';
 import type { Context } from './context.ts';
 
@@ -28,5 +28,6 @@ export async function plansFor(context: Context, flags: PlanFlags): Promise<Plan
     loadDefinition(context.globals().definition),
     readHostFacts(),
   ]);
+  for (const warning of warningsOf(definition)) context.note(`clusteros: ${warning}`);
   return makePlans(definition, host, flags);
 }

@@ -2,7 +2,7 @@ import * as path from 'node:path';
 import { openCache } from '../cache.ts';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
-import { makePlan } from '../definition/make-plan.ts';
+import { makePlan, warningsOf } from '../definition/make-plan.ts';
 import type { Plan } from '../definition/plan.ts';
 import { COMMAND, files } from '../host.ts';
 import { buildImage } from '../pipeline.ts';
@@ -52,6 +52,7 @@ async function render(context: Context, flags: RenderFlags): Promise<void> {
     loadDefinition(context.globals().definition),
     readHostFacts(),
   ]);
+  for (const warning of warningsOf(definition)) context.note(`clusteros: ${warning}`);
   const plan = makePlan(definition, host, { target: 'qcow2', base: flags.base, mirror: flags.mirror });
   const output = path.resolve(flags.out);
   const local = plan.base.distribution === 'debian';

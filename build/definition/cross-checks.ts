@@ -2,6 +2,7 @@ import { portConflicts } from '../../agent/config/ports.ts';
 import { PORTS, RANGES } from '../../agent/workloads/k3s/config.ts';
 import { overlap, parseNetwork } from '../../settings/ipv4.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
+import { belowUsr } from './file-schema.ts';
 import { k3sMistakes } from './k3s.ts';
 import { seedNetworkMistakes } from './network-checks.ts';
 
@@ -22,7 +23,7 @@ export function crossChecks(document: unknown): Mistake[] {
     ...fileMistakes(document),
     ...twice(document, ['packages'], (item) => item),
     ...twice(document, ['targets'], (item) => item),
-    ...twice(document, ['files'], (item) => valueAt(item, ['path'])),
+    ...twice(document, ['files'], placeOf),
   ];
 }
 
@@ -129,9 +130,9 @@ function fileMistakes(document: unknown): Mistake[] {
         path,
         text: `expected either text or source, found ${given.join(' and ') || 'neither'}`,
       });
-    const place = valueAt(file, ['path']);
+    const place = placeOf(file);
     const inFile = itemsAt(document, ['files']).findIndex((other) => {
-      const folder = valueAt(other, ['path']);
+      const folder = placeOf(other);
       return typeof folder === 'string' && typeof place === 'string' && place.startsWith(`${folder}/`);
     });
     if (inFile !== -1)
@@ -153,6 +154,11 @@ function fileMistakes(document: unknown): Mistake[] {
     }
     return mistakes;
   });
+}
+
+function placeOf(file: unknown): string | undefined {
+  const path = valueAt(file, ['path']);
+  return typeof path === 'string' ? belowUsr(path) : undefined;
 }
 
 function twice(document: unknown, path: readonly string[], nameOf: (item: unknown) => unknown): Mistake[] {

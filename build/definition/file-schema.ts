@@ -30,6 +30,11 @@ function nameMistake(path: string): string | undefined {
     : undefined;
 }
 
+/** /bin, /sbin and /lib are links, which a folder of the same name would replace. */
+export function belowUsr(path: string): string {
+  return path.replace(/^(?=\/(s?bin|lib(32|64|x32)?)\/)/, '/usr');
+}
+
 /** One entry of `files` in `cluster.yaml`. */
 export const fileSchema = z
   .strictObject({
@@ -44,10 +49,7 @@ export const fileSchema = z
         (path) => !/^\/(proc|sys|dev|run|tmp)\//.test(path),
         'expected a path outside /proc /sys /dev /run /tmp',
       )
-      .refine(
-        (path) => !/^\/(s?bin|lib(32|64|x32)?)\//.test(path),
-        'expected a path below /usr, to which /bin, /sbin and /lib are links',
-      )
+      .overwrite(belowUsr)
       .describe('Absolute path in the image.'),
     mode: z
       .string("expected four octal digits in quotes, such as '0644'")

@@ -101,7 +101,6 @@ for (const [name, text, expected] of [
     'files: [{path: /a, text: x}, {path: /a/b, text: y}]',
     /files\[1\].path: expected a path in a folder: files\[0\] creates a file there/,
   ],
-  ['a path through a link of every base', 'files: [{path: /bin/x, text: x}]', /expected a path below \/usr/],
   ['neither text nor source', 'files: [{path: /a}]', /either text or source, found neither/],
   ['the file of the settings', 'files: [{path: /etc/clusteros/node.yaml, text: x}]', /generated from node:/],
   [
@@ -136,7 +135,6 @@ for (const [name, text, expected] of [
   ['a misspelt shorthand', 'base: debain-12', /^1:1: base: expected one of .*did you mean debian-12\?/],
   ['a newer version', 'version: 2\nname: lab\nnever: seen', /^1:1: .*newer Cluster-OS.*reads version 1$/],
   ['a strange version', 'version: two', /expected version 1/],
-  ['a disk too small for two roots', 'disk: {size: 8GiB, root: 4GiB}', /at least 9.1 GiB: two roots of 4GiB/],
   ['a small disk', 'disk: {size: 1GiB}', /from 2GiB to 16TiB/],
   [
     'another release of k3s without its digests',

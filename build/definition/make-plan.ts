@@ -12,6 +12,7 @@ import {
   type LayerUnit,
 } from '../../image-layers/layer.ts';
 import { layersFor } from '../../image-layers/layers.ts';
+import { smallestDisk } from '../../image-layers/state.ts';
 import { nearestWord } from '../../settings/mistakes.ts';
 import { OperatorError } from '../errors.ts';
 import { BASES, type BaseProfile } from './bases.ts';
@@ -21,7 +22,7 @@ import { k3sFiles, k3sVersionFile } from './k3s.ts';
 import { aptSourcesOf, componentsOf } from './mirrors.ts';
 import { nvidiaDriver } from './nvidia.ts';
 import { type Plan, TARGETS, type Target } from './plan.ts';
-import { sizeInBytes } from './size.ts';
+import { humanSize, sizeInBytes } from './size.ts';
 import { withTestProfile } from './test-profiles.ts';
 
 /** What the command line says over the definition. */
@@ -76,11 +77,25 @@ function planFor(target: Target, definition: Definition, host: HostFacts, flags:
       return { name: summary, port, protocol, scope: audience };
     }),
     removes: [...new Set(layers.flatMap((layer) => layer.removes))],
-    diskBytes: sizeInBytes(definition.disk.size) ?? 0,
+    diskBytes: diskBytesOf(definition),
     rootBytes: sizeInBytes(definition.disk.root) ?? 0,
     initramfs: layers.some((layer) => layer.name === 'hardware') ? 'metal' : 'virtual',
     epoch: epochOf(host.sourceDateEpoch),
   });
+}
+
+function diskBytesOf({ disk }: Definition): number {
+  return Math.max(sizeInBytes(disk.size) ?? 0, smallestDisk(sizeInBytes(disk.root) ?? 0));
+}
+
+/** Where plans differ from what the definition asks for. */
+export function warningsOf(definition: Definition): string[] {
+  const { size, root } = definition.disk;
+  const bytes = diskBytesOf(definition);
+  if (bytes === sizeInBytes(size)) return [];
+  return [
+    `disk.size is raised from ${size} to ${humanSize(bytes)}: two roots of ${root}, and 1 GiB for the state`,
+  ];
 }
 
 /** What layers bring to a system, be it an image or a machine that has one. */

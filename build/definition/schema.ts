@@ -2,13 +2,12 @@ import { z } from 'zod';
 import { settingsSchema } from '../../agent/config/settings.ts';
 import { K3S_RELEASE } from '../../image-layers/k3s.ts';
 import { BASE_NAMES } from '../../image-layers/layer.ts';
-import { smallestDisk } from '../../image-layers/state.ts';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
 import { fileSchema } from './file-schema.ts';
 import { TARGETS } from './plan.ts';
 import { componentSchema, repositorySchema } from './repositories.ts';
 import { seedSchema } from './seed-schema.ts';
-import { humanSize, sizeInBytes } from './size.ts';
+import { sizeInBytes } from './size.ts';
 
 /**
  * The shape of `cluster.yaml`: the only source of its types, defaults, help texts and JSON Schema. Every check
@@ -145,7 +144,7 @@ const definition = {
         )
         .default('8GiB')
         .describe(
-          'Size of the virtual disk; the partition for the state of the node takes what the roots leave.',
+          'Size of the virtual disk; the partition for the state of the node takes what the roots leave. At least two roots and 1GiB: less is raised.',
         ),
       root: z
         .string('expected a size such as 3GiB')
@@ -155,12 +154,6 @@ const definition = {
         )
         .default('3GiB')
         .describe('Size of each of the two places for a root file system: this image, and the next one.'),
-    })
-    .superRefine(({ size, root }, context) => {
-      const [found, one] = [sizeInBytes(size), sizeInBytes(root)];
-      if (found === undefined || one === undefined || found >= smallestDisk(one)) return;
-      const message = `expected at least ${humanSize(smallestDisk(one))}: two roots of ${root}, and 1 GiB for the state`;
-      context.addIssue({ code: 'custom', path: ['size'], message });
     })
     .prefault({}),
   layers: z
