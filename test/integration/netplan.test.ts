@@ -11,7 +11,7 @@ import { waitUntilBooted } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';
 import { createSwitch } from '../../qemu/network.ts';
 import { macOf } from '../../qemu/prepare.ts';
-import { eventually } from '../cluster/waits.ts';
+import { eventually, eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { cli, testImage } from '../images.ts';
 import { makeNode, writtenStatus } from '../nodes.ts';
@@ -103,7 +103,7 @@ test('nodes on a bond with a VLAN and on a bridge form a mesh; a refused file le
   await bond.powerdown(10 * 60_000);
   await bond.start();
   await waitUntilBooted(bond);
-  await eventually(
+  await eventuallyHolds(
     'status names the cause',
     async () => {
       const { conditions } = await writtenStatus(bond);

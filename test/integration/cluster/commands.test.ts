@@ -28,7 +28,7 @@ test('each kind of command outlasts a restart of the only voter', async (t) => {
     const { id } = JSON.parse(await says(other, 'token create --json', /"token"/));
     assert.equal(JSON.parse(await says(voter, 'token list --json', /"tokens"/)).tokens.length, 1);
     await says(other, `token revoke ${id}`, /is revoked/);
-    await says(voter, 'snapshot save', /\.db\b/);
+    await says(voter, 'snapshot save /run/saved.db', /to \/run\/saved\.db/);
     const holder = await holderOf(machines);
     const target = holder === voter ? other : voter;
     await says(voter, `role move page ${target.name}`, /holds the role page/);
@@ -44,11 +44,14 @@ async function underRestart(voter: Machine, on: Machine, words: readonly string[
   // An agent waits longer after each crash of its etcd; a new one has seen none.
   await voter.stopAgent();
   await voter.startAgent();
-  await voter.until('it has a quorum', ({ consensus }) => consensus?.quorum === true, SOON.deadlineMs);
+  const named = words.filter((word) => /^n\d$/.test(word));
+  const isBack = ({ consensus, members = [] }) =>
+    consensus?.quorum === true && named.every((word) => members.some(({ name }) => name === word));
+  await voter.until('it has a quorum and knows the nodes', isBack, SOON.deadlineMs);
   assert.equal(await voter.kill('etcd', 'SIGSTOP'), 1);
   const said = on.must(['node-agent', ...words], { timeoutMs: SOON.deadlineMs });
   const isAsked = async () => (await on.must(['ss', '-Hx', 'state', 'connected'])).includes('agent.sock');
-  await Promise.race([said, eventually('the agent is asked', isAsked, SOON)]);
+  await Promise.race([said, eventually('the command has reached the agent', isAsked, SOON)]);
   assert.equal(await voter.kill('etcd', 'SIGKILL'), 1);
   return await said;
 }

@@ -99,7 +99,7 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
 
   const info = await machine.must(['node-agent', 'info']);
   assert.match(info, new RegExp(`^ +id +${it.id}$`, 'm'));
-  assert.match(info, /^ +settings +all defaults$/m);
+  assert.match(info, /^ +settings +consensus\.timers: "normal"$/m);
   const events = await machine.must(['node-agent', 'events']);
   assert.match(events, /^\d{4}-\S+Z {2}cluster\.(genesis|confirmed) +\S.* [0-9a-f]{8}\b/m);
   assert.match(events, /^\d{4}-\S+Z {2}leader\.changed +n\d leads$/m);

@@ -19,7 +19,7 @@ import { leaderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { step } from '../../cluster/step.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
-import { howMany } from '../../depth.ts';
+import { depth, howMany } from '../../depth.ts';
 
 const KILLS = howMany(12, 200, '200 programs killed in a running cluster', 9);
 const LONGEST_PAUSE_MS = 6_000;
