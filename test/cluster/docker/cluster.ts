@@ -33,6 +33,7 @@ interface DockerOptions {
 
 export interface DockerCluster extends Cluster {
   readonly machines: readonly DockerMachine[];
+  readonly image: string;
   machine(name: string): DockerMachine;
   /** Its agent is started by systemd. `node6` unless it has a name. */
   add(options?: MachineOptions): Promise<DockerMachine>;
@@ -111,6 +112,7 @@ export async function createDockerCluster(options: DockerOptions): Promise<Docke
   }
   return {
     backend: 'docker',
+    image,
     can: new Set(CAN),
     machines,
     machine(name) {

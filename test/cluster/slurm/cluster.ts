@@ -1,8 +1,10 @@
 /** Three containers of the image that are one cluster and take jobs. */
 import type { StepName } from '../../../agent/config/settings.ts';
 import { USUAL } from '../../../agent/config/steps.ts';
-import { findEngine } from '../../../build/docker/engine.ts';
+import { type Engine, findEngine } from '../../../build/docker/engine.ts';
 import { findImage } from '../../../build/docker/image.ts';
+import { containerName, LABELS } from '../../../build/docker/spec.ts';
+import { AGENT_STATE } from '../../../image-layers/state.ts';
 import { testEngine } from '../../docker/engine.ts';
 import { type TestImage, testImage } from '../../images.ts';
 import { createDockerCluster, type DockerCluster } from '../docker/cluster.ts';
@@ -16,6 +18,7 @@ const LIMIT_MS = 300_000;
 
 interface SlurmCluster {
   readonly cluster: DockerCluster;
+  readonly engine: Engine;
   /** See `TestEngine`. */
   readonly beside: readonly string[];
   /** Nothing is left of it. */
@@ -41,7 +44,8 @@ export async function slurmCluster(
     consensus: { expect: NODES, timers },
     ...(extra.length === 0 ? {} : { workloads: { 'slurm-controller': { extra } } }),
   };
-  const { cluster, beside, end } = await containers({ name, subnet, settings, machines: NODES, built });
+  const made = await containers({ name, subnet, settings, machines: NODES, built });
+  const { cluster, end } = made;
   try {
     await preparePeople(cluster.machines);
     // Nodes run jobs before all voters are there, without whom the first loss of a machine ends the quorum.
@@ -51,7 +55,7 @@ export async function slurmCluster(
     await end();
     throw error;
   }
-  return { cluster, beside, end };
+  return made;
 }
 
 interface Containers {
@@ -62,6 +66,12 @@ interface Containers {
   readonly machines: number;
   readonly built?: SlurmOptions['built'];
   readonly runsPods?: boolean;
+  /** A new one unless given. */
+  readonly key?: string;
+  /** A command that fills the state folder of a node before its first start. */
+  readonly state?: (node: string) => readonly string[];
+  /** A folder of this machine that this command sees. */
+  readonly shows?: string;
 }
 
 /** Containers of the image with one cluster key, as soon as they are started. */
@@ -72,14 +82,31 @@ export async function containers({
   machines,
   built,
   runsPods = false,
+  key = newKey(),
+  state,
+  shows,
 }: Containers): Promise<SlurmCluster> {
   const { image: file } = built ?? (await testImage('debian-13', 'docker'));
   const engine = await testEngine();
   try {
     const docker = await findEngine({ ...process.env, ...engine.env }, new AbortController().signal);
     const image = await findImage(docker, { named: file, output: '', say: () => {} });
+    for (let number = 1; state !== undefined && number <= machines; number += 1) {
+      const volume = containerName(name, `node${number}`);
+      await docker.run(['volume', 'create', '--label', `${LABELS.cluster}=${name}`, volume]);
+      const volumes = ['--volume', `${volume}:${AGENT_STATE}`, '--volume', `${shows}:${shows}:ro`];
+      await docker.run([
+        'run',
+        '--rm',
+        '--network=none',
+        '--entrypoint=env',
+        ...volumes,
+        image,
+        ...state(`node${number}`),
+      ]);
+    }
     // JSON is YAML.
-    const seed = { key: newKey(), nodeYaml: JSON.stringify(settings) };
+    const seed = { key, nodeYaml: JSON.stringify(settings) };
     const cluster = await createDockerCluster({
       engine: docker,
       name,
@@ -93,7 +120,7 @@ export async function containers({
       await cluster.dispose();
       await engine.end();
     };
-    return { cluster, beside: engine.beside, end };
+    return { cluster, engine: docker, beside: engine.beside, end };
   } catch (error) {
     await engine.end();
     throw error;
