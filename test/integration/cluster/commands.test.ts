@@ -45,8 +45,10 @@ async function underRestart(voter: Machine, on: Machine, words: readonly string[
   await voter.stopAgent();
   await voter.startAgent();
   const named = words.filter((word) => /^n\d$/.test(word));
+  const isKnown = ({ status }) => words[0] !== 'role' || status === 'alive';
   const isBack = ({ consensus, members = [] }) =>
-    consensus?.quorum === true && named.every((word) => members.some(({ name }) => name === word));
+    consensus?.quorum === true &&
+    named.every((word) => members.some((it) => it.name === word && isKnown(it)));
   await voter.until('it has a quorum and knows the nodes', isBack, SOON.deadlineMs);
   assert.equal(await voter.kill('etcd', 'SIGSTOP'), 1);
   const said = on.must(['node-agent', ...words], { timeoutMs: SOON.deadlineMs });
