@@ -91,7 +91,8 @@ export async function adopt(
     });
   }
   if (!hasAgent) await updateAgent(ssh, machine, agent, report);
-  await admit(ssh, machine, options.offer, report);
+  const gotKey = await admit(ssh, machine, options.offer, report);
+  if (isCurrent && hasAgent && !gotKey) return { outcome: 'unchanged', version };
   return { outcome: installed === undefined ? 'adopted' : 'updated', version };
 }
 
@@ -157,10 +158,12 @@ function notInstalled({ stdout, stderr }: RemoteResult): OperatorError {
 }
 
 /** Until the node is a member of its cluster, or says why not. */
-async function admit(ssh: Ssh, machine: Machine, offer: Offer, report: Report): Promise<void> {
-  if ((await statusOf(ssh, machine)).cluster?.keyFingerprint === undefined) {
+async function admit(ssh: Ssh, machine: Machine, offer: Offer, report: Report): Promise<boolean> {
+  const lacksKey = (await statusOf(ssh, machine)).cluster?.keyFingerprint === undefined;
+  if (lacksKey) {
     report('handing over the key');
     takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true }));
   }
   await untilReady(ssh, machine, report);
+  return lacksKey;
 }
