@@ -40,6 +40,9 @@ function missingKeys({ kind, id, keys }: Device): Mistake[] {
     mistakes.push({ path: [], text: 'expected the name of an interface, 15 characters at most, or match:' });
   if (keys['ipv6-address-token'] !== undefined && keys['ipv6-address-generation'] !== undefined)
     mistakes.push({ path: ['ipv6-address-token'], text: 'expected it or ipv6-address-generation, not both' });
+  for (const [index, { to, via, from }] of listOf(keys.routes).map(mapOf).entries())
+    if (to === 'default' && via === undefined && from === undefined)
+      mistakes.push({ path: ['routes', index], text: 'expected via, or to: 0.0.0.0/0 without a gateway' });
   for (const [index, rule] of listOf(keys['routing-policy']).entries())
     if (mapOf(rule).from === undefined && mapOf(rule).to === undefined)
       mistakes.push({ path: ['routing-policy', index], text: 'expected from or to' });

@@ -60,7 +60,12 @@ export function netplanValues() {
       (it) => it === 'default' || isEither(it),
       'default, or a network such as 10.0.0.0/8',
     ),
-    name: z.string().regex(/^[^\s/:*?[\]]{1,15}$/, 'expected the name of an interface, such as enp1s0'),
+    name: z
+      .string()
+      .regex(
+        /^[^\s/:*?[\]]{1,15}$/,
+        'expected the name of an interface, such as enp1s0, of at most 15 characters',
+      ),
     id: z.string().regex(/^[^\s/*?[\]]{1,64}$/, 'expected the name of an interface, such as enp1s0'),
     /** InfiniBand's have 20 bytes. */
     mac: z

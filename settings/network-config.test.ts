@@ -158,3 +158,14 @@ test('a dotted netmask beside a gateway is one mistake, with its line', () => {
   };
   assert.match(one(route), /routes\[0\]\.to/);
 });
+
+test('the name of a Wi-Fi network is taken as it is written', () => {
+  const network = defined('wifis: {wl0: {access-points: {007: {}, 2.40: {}, 0x1F: {}, True: {}, 7: {}}}}');
+  assert.deepEqual(Object.keys(network.wifis.wl0['access-points']), ['7', '007', '2.40', '0x1F', 'True']);
+});
+
+test('a default route without a gateway must name its IP version', () => {
+  const routed = (to: string) => one({ addresses: ['192.168.1.5/24'], routes: [{ to }] });
+  assert.match(routed('default'), /expected via, or to: 0\.0\.0\.0\/0/);
+  assert.equal(routed('0.0.0.0/0'), '');
+});

@@ -85,6 +85,7 @@ function parse(text: string, { version = '1.2', tags = {} }: YamlOptions): YamlD
   const composer = new Composer({ uniqueKeys: false, merge: true, logLevel: 'silent', version, customTags });
   const [document, second] = composer.compose(tokens);
   if (document === undefined) return { ...unreadable(''), value: {}, empty: true, mistakes: [] };
+  keepKeysAsWritten(document);
   const faults = [
     ...[...document.errors, ...document.warnings].map(({ code, pos }) => ({
       offset: pos[0],
@@ -127,6 +128,15 @@ function plainValue(document: Document): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** A key is a name: the Wi-Fi network `007` is not `7`. */
+function keepKeysAsWritten(document: Document): void {
+  visit(document, {
+    Pair: (_, { key }) => {
+      if (isScalar(key) && ['number', 'boolean'].includes(typeof key.value)) key.value = key.source;
+    },
+  });
 }
 
 function duplicateKeys(document: Document): Fault[] {
