@@ -15,7 +15,7 @@ export interface HostEntry {
   readonly hosts: () => NamedHost[] | string;
 }
 
-export const ACCOUNT = '[A-Za-z_][A-Za-z0-9_.-]{0,31}';
+export const ACCOUNT = '[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}';
 const NAME = /^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$/;
 const ADDRESS_6 = z.ipv6();
 const EXPECTED_HOST = 'expected a host name, an address, or a range of them such as node-[01-20]';

@@ -117,3 +117,11 @@ test("--only names Ansible's patterns, which it does not take", () => {
   for (const only of ['rack:!big', 'rack,!big', 'rack:&big', 'node-*', '~node'])
     assert.throws(() => chooseMachines(machinesOf(LAB), { only: [only] }), /Ansible's patterns/);
 });
+
+test('accounts of a directory are taken, and none that could add a line to the settings of ssh', () => {
+  const withUser = (user: string) => checkInventory(Buffer.from(JSON.stringify({ user, machines: ['a'] })));
+  for (const user of ['bob@ad.lab', 'LAB\\bob', '12345'])
+    assert.equal(withUser(user).mistakes, undefined, user);
+  for (const user of ['-oX', 'a b', 'a\nPort 1', 'a%h', 'a\\', '-a\\b'])
+    assert.equal(withUser(user).mistakes?.length, 1, user);
+});

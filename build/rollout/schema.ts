@@ -29,7 +29,10 @@ const label = z.string().regex(LABEL, 'expected lower-case letters, digits and i
 const shared = {
   user: z
     .string()
-    .regex(new RegExp(`^${ACCOUNT}$`), 'expected the name of an account')
+    .regex(
+      new RegExp(`^(\\w[\\w.-]{0,62}\\\\)?${ACCOUNT}(@[\\w.-]{1,253})?$`),
+      'expected the name of an account, such as admin or admin@example.org',
+    )
     .optional()
     .describe('Account to log in with: root, or one that may use sudo without a password.'),
   port: z.int().min(1).max(65_535).optional().describe('Port of the SSH server.'),
