@@ -49,3 +49,8 @@ export function addressesOf({ keys }: Pick<Device, 'keys'>): string[] {
     typeof it === 'string' ? it : (Object.keys(mapOf(it))[0] ?? ''),
   );
 }
+
+/** Whether a seed's network gives an interface an address of its own. Those of name servers do not count. */
+export function hasFixedAddress(network: unknown): boolean {
+  return devicesOf(network).some((device) => addressesOf(device).length > 0);
+}

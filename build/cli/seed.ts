@@ -4,6 +4,7 @@ import { checkSeed } from '../../firstboot/checks.ts';
 import { readClusterKey, readJoinToken, readPublicKeys } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
 import { SEED_FORMATS, SEED_INTENT, type SeedFormat, writeVolume } from '../../firstboot/volume.ts';
+import { hasFixedAddress } from '../../settings/netplan-devices.ts';
 import { NO_LOGIN_BY_CERTIFICATE } from '../../settings/ssh-keys.ts';
 import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
@@ -186,7 +187,10 @@ export function wholeNumber(text: string): number {
 
 function resultAsText(output: string, input: SeedInput): string {
   const file = path.relative(process.cwd(), output) || output;
-  const whose = input.hostname ? `for the machine ${input.hostname}` : 'for any number of machines';
+  const many = hasFixedAddress(input.network)
+    ? 'one machine, as it has a fixed address'
+    : 'any number of machines';
+  const whose = input.hostname ? `for the machine ${input.hostname}` : `for ${many}`;
   return [
     `wrote ${file}: the seed of the cluster ${input.clusterName}, ${whose}`,
     ...(input.clusterKey ? ['It holds the cluster key: keep it as safe as the key.'] : []),

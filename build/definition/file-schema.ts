@@ -53,7 +53,10 @@ export const fileSchema = z
       .describe('Absolute path in the image.'),
     mode: z
       .string("expected four octal digits in quotes, such as '0644'")
-      .regex(/^0[0-7]{3}$/, "expected four octal digits in quotes, such as '0644'")
+      .regex(
+        /^0[0-7]{3}$/,
+        "expected four octal digits in quotes, such as '0644', without set-id or sticky bits",
+      )
       .default('0644')
       .describe("Permission bits, in quotes: '0644'."),
     text: z

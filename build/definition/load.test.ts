@@ -263,7 +263,7 @@ test('all unusable sources are reported together', async (t) => {
     assert.match(error.evidence ?? '', /:2:\d+: files\[0\]\.source: .*none at .*gone/);
     assert.match(
       error.evidence ?? '',
-      /UTF-8.*binary[\s\S]*no secret, but .* is a private key[\s\S]*none at/,
+      /UTF-8.*binary[\s\S]*no secret, but .* is a private key[\s\S]*is a folder/,
     );
     return true;
   });

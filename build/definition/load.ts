@@ -129,6 +129,7 @@ async function readSources(settings: Settings, folder: string): Promise<(Defined
       const file = path.resolve(folder, source);
       try {
         const status = await files.statOrUndefined(file);
+        if (status?.isDirectory()) return `expected a file to copy, but ${file} is a folder; list its files`;
         if (!status?.isFile()) return `expected a file to copy, but there is none at ${file}`;
         // Of what is no text, such as MUNGE's key, the name says more than the bytes; a link has its target's name too.
         const named = [file, await places.realPlace(file), target].map(secretByName).find(Boolean);

@@ -1,6 +1,5 @@
 /** The addresses of a machine, for the installer and the node that take the place of its system. Pure. */
 import { z } from 'zod';
-import { addressesOf, devicesOf } from '../../../settings/netplan-devices.ts';
 import { holds } from '../../../settings/netplan-rules.ts';
 
 /** For a script with `fact`. With systemd-resolved, /etc/resolv.conf names only the machine itself. */
@@ -116,11 +115,6 @@ export function installerNetworks({ cards }: Network): string[] {
       ),
     ].join(''),
   );
-}
-
-/** Whether a seed's network gives an interface an address of its own. Those of name servers do not count. */
-export function hasFixedAddress(network: unknown): boolean {
-  return devicesOf(network).some((device) => addressesOf(device).length > 0);
 }
 
 /** The network-config of a seed that keeps fixed addresses. */

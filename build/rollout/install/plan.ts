@@ -7,6 +7,7 @@ import { namesOne } from '../../../agent/media/same-disk.ts';
 import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
 import { checkHostname, checkSeed } from '../../../firstboot/checks.ts';
 import { SEED_LABEL, type SeedInput, seedFiles } from '../../../firstboot/seed.ts';
+import { hasFixedAddress } from '../../../settings/netplan-devices.ts';
 import { readKeyFile } from '../../../settings/ssh-keys.ts';
 import { keyOf } from '../../cache.ts';
 import { OperatorError } from '../../errors.ts';
@@ -15,7 +16,7 @@ import type { Machine } from '../machine.ts';
 import { whyNoKexec } from '../readiness.ts';
 import type { Disc } from './disc.ts';
 import type { Handover } from './initramfs.ts';
-import { hasFixedAddress, installerNetworks, networkIn, nodeNetwork } from './network.ts';
+import { installerNetworks, networkIn, nodeNetwork } from './network.ts';
 import { MARK } from './scripts.ts';
 
 export interface Wish {
