@@ -37,7 +37,7 @@ export function prospectOf(facts: Facts): string {
 const MIB = 1024 ** 2;
 
 /** @param installerBytes of what is loaded; about that of the default image unless given */
-export function whyNoKexec(facts: Facts, installerBytes = 480 * MIB): string | undefined {
+export function whyNoKexec(facts: Facts, installerBytes = 640 * MIB): string | undefined {
   const { container, arch, lockdown = 'none', secureBoot, availableBytes } = facts;
   if (container !== undefined) return 'it is a container';
   if (arch !== 'x86_64') return `it is ${arch}, and the image is for x86_64`;

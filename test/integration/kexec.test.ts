@@ -47,7 +47,7 @@ test('a machine that runs Debian is installed over SSH', {
   await run(['dd', 'if=/dev/urandom', `of=${other.file}`, 'bs=4096', 'count=1', 'conv=notrunc']);
   const boot = async (folder: string, firmware: FirmwareKind) => {
     const made = await makeNode({
-      ...{ name: 'old', image, folder: at(folder), firmware, memoryMiB: 2048, moreDisks: [other] },
+      ...{ name: 'old', image, folder: at(folder), firmware, memoryMiB: 2560, moreDisks: [other] },
       network: [{ kind: 'user', isolated: true, guestPorts: [22] }],
     });
     t.after(() => made.dispose());
