@@ -7,6 +7,7 @@ const NAMES = [
   ...['README.txt', 'clusteros/cluster.key', 'clusteros/cluster.token', 'clusteros/node.yaml'],
   ...['meta-data', 'network-config', 'user-data'],
 ];
+export const MOST_FILES = NAMES.length;
 const FAT_BYTES = 4096 * 1024;
 
 /**

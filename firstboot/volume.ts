@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { COMMAND, files, run, SUDO_COMMAND, thisMachine, tryRun } from '../build/host.ts';
 import type { Intent } from '../build/may-write.ts';
-import { isFirstIso, matchesSerial, mayBeFirstFat } from './first-volumes.ts';
+import { isFirstIso, MOST_FILES, matchesSerial, mayBeFirstFat } from './first-volumes.ts';
 import { SEED_LABEL, type SeedFile, volumeId } from './seed.ts';
 
 export const SEED_FORMATS = ['iso', 'fat'] as const;
@@ -14,7 +14,6 @@ const EPOCH = 1_767_225_600;
 const FAT_KIB = 4096;
 /** An unused sector after the volume, by which we recognize a volume that was not edited. */
 const TAIL = 2048;
-const MOST_FILES = 7;
 const TAIL_WORDS = 'clusteros-build wrote this seed; sha256:';
 
 /**

@@ -98,3 +98,8 @@ function step(
 ): Step {
   return { name, heartbeatMs, electionMs, ...limits, slack, lateMs };
 }
+
+/** A lease that holds for the cluster's step and for what this machine needs, and no shorter than was asked for. Pure. */
+export function leaseFor(step: StepName, need: StepName, wishSeconds: number | undefined): number {
+  return Math.max(stepOf(step).leaseSeconds, stepOf(need).leaseSeconds, wishSeconds ?? 0);
+}

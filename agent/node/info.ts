@@ -1,5 +1,5 @@
 import type { Settings } from '../config/settings.ts';
-import { type Step, stepOf, USUAL } from '../config/steps.ts';
+import { leaseFor, type Step, stepOf, USUAL } from '../config/steps.ts';
 import { processes } from '../host.ts';
 import { type Identity, publicPart } from '../identity/identity.ts';
 import type { Paths } from '../paths.ts';
@@ -40,10 +40,10 @@ export function infoOf(
 }
 
 function spansOf({ consensus: { timers, grace }, roles }: Settings): Spans {
-  const step = stepOf(timers === 'auto' || timers === 'lan' ? USUAL : timers);
+  const step = timers === 'auto' || timers === 'lan' ? USUAL : timers;
   return {
-    graceSeconds: grace ?? step.graceSeconds,
-    leaseSeconds: Math.max(roles.lease ?? 0, step.leaseSeconds),
+    graceSeconds: grace ?? stepOf(step).graceSeconds,
+    leaseSeconds: leaseFor(step, step, roles.lease),
   };
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareSteps, sameEtcd, stepOf, steps } from '../config/steps.ts';
-import { lateOf, leaseFor, type Need, nextNeed, wordsFor } from './choose.ts';
+import { compareSteps, leaseFor, sameEtcd, stepOf, steps } from '../config/steps.ts';
+import { lateOf, type Need, nextNeed, wordsFor } from './choose.ts';
 import { majorityMs, quantile } from './measure.ts';
 
 const of = (late: number, before?: Need, nowMs = 0) => nextNeed(before, late, nowMs);

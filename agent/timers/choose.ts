@@ -1,5 +1,5 @@
 import type { StepName } from '../config/settings.ts';
-import { compareSteps, stepOf, steps, USUAL } from '../config/steps.ts';
+import { compareSteps, steps, USUAL } from '../config/steps.ts';
 
 /** How late things happen on this machine, in ms: the slow end of what was measured within the last minute or so. */
 export interface Lateness {
@@ -60,9 +60,4 @@ export function wordsFor({ diskMs, schedulingMs, networkMs = 0 }: Lateness): str
   ];
   const [most] = parts.sort((a, b) => b.ms - a.ms);
   return most === undefined ? '' : most.words(`${Math.round(most.ms)} ms`);
-}
-
-/** A lease that holds for the cluster's step and for what this machine needs, and no shorter than was asked for. Pure. */
-export function leaseFor(step: StepName, need: StepName, wishSeconds: number | undefined): number {
-  return Math.max(stepOf(step).leaseSeconds, stepOf(need).leaseSeconds, wishSeconds ?? 0);
 }

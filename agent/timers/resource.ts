@@ -1,8 +1,8 @@
 import type { Settings, StepName } from '../config/settings.ts';
-import { compareSteps, sameEtcd, slowestOf, stepOf, USUAL } from '../config/steps.ts';
+import { compareSteps, leaseFor, sameEtcd, slowestOf, stepOf, USUAL } from '../config/steps.ts';
 import type { Place, Timers } from '../engine/resources.ts';
 import type { Agreement } from './agree.ts';
-import { type Lateness, leaseFor } from './choose.ts';
+import type { Lateness } from './choose.ts';
 
 /** What the pace of this node follows from. */
 export interface Situation {

@@ -1,8 +1,5 @@
 import * as path from 'node:path';
 import { openCache } from '../cache.ts';
-import { readHostFacts } from '../definition/host-facts.ts';
-import { loadDefinition } from '../definition/load.ts';
-import { makePlan, warningsOf } from '../definition/make-plan.ts';
 import type { Plan } from '../definition/plan.ts';
 import { COMMAND, files } from '../host.ts';
 import { buildImage } from '../pipeline.ts';
@@ -14,6 +11,7 @@ import { readArchive } from '../rootfs/archive.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
 import { BUILD_STOP_MS } from './interrupt.ts';
+import { plansFor } from './plan-options.ts';
 
 interface RenderFlags {
   readonly out: string;
@@ -48,12 +46,8 @@ Examples:
 async function render(context: Context, flags: RenderFlags): Promise<void> {
   if (flags.withBase) context.stopWithin(BUILD_STOP_MS);
   const chosen = await choosePacker(flags.packerVersion);
-  const [definition, host] = await Promise.all([
-    loadDefinition(context.globals().definition),
-    readHostFacts(),
-  ]);
-  for (const warning of warningsOf(definition)) context.note(`clusteros: ${warning}`);
-  const plan = makePlan(definition, host, { target: 'qcow2', base: flags.base, mirror: flags.mirror });
+  const [plan] = await plansFor(context, { target: 'qcow2', base: flags.base, mirror: flags.mirror });
+  if (plan === undefined) throw new Error('no plan for qcow2');
   const output = path.resolve(flags.out);
   const local = plan.base.distribution === 'debian';
   const withBase = flags.withBase === true && local;
