@@ -13,5 +13,6 @@ try {
   const json = argv.includes('--json');
   const text = json ? JSON.stringify({ error: errorAsJson(error) }) : describeError(error);
   processes.print(json ? 'stdout' : 'stderr', `${text}\n`);
-  processes.setExitCode(exitCodeOf(error));
+  // Timers and sockets of a start that failed would keep the process, and systemd would not restart it.
+  processes.endNow(exitCodeOf(error));
 }

@@ -19,14 +19,7 @@ export async function serveApi(
   parts: Omit<ApiParts, 'snapshot' | 'now'> = {},
 ): Promise<unixSocket.Listener> {
   await files.makeFolder(paths.run, 0o755);
-  if (await unixSocket.answers(paths.socket, 1_000)) {
-    throw new AgentError({
-      code: 'agent.already-running',
-      exit: 'alreadyRunning',
-      message: `another agent answers on ${paths.socket}`,
-      fix: 'systemctl status node-agent',
-    });
-  }
+  await refuseSecondAgent(paths);
   const all: ApiParts = { ...parts, snapshot, now: clock.wallClock };
   const whole = await listenAnew(paths.socket, createApi(all), 0o660);
   try {
@@ -38,6 +31,17 @@ export async function serveApi(
     await whole.close();
     throw error;
   }
+}
+
+/** @throws AgentError `agent.already-running` */
+export async function refuseSecondAgent(paths: Paths): Promise<void> {
+  if (!(await unixSocket.answers(paths.socket, 1_000))) return;
+  throw new AgentError({
+    code: 'agent.already-running',
+    exit: 'alreadyRunning',
+    message: `another agent answers on ${paths.socket}`,
+    fix: 'systemctl status node-agent',
+  });
 }
 
 async function listenAnew(

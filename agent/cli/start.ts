@@ -1,3 +1,4 @@
+import { refuseSecondAgent } from '../api/server.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { runDaemon } from '../daemon.ts';
 import { AGAIN } from '../engine/controller.ts';
@@ -16,6 +17,8 @@ export async function start(
   { environment, paths, print }: Context,
   { json = false }: Options,
 ): Promise<void> {
+  // Before a reset or a controller touches the state and the engines of the first.
+  await refuseSecondAgent(paths);
   const stop = processes.stopSignal();
   const log = createLog({ write: (line) => print('stderr', line), format: json ? 'json' : 'text' });
   const manager = serviceManager(environment);

@@ -34,7 +34,9 @@ before(async () => {
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 function call(sandbox: Sandbox, ...argv: string[]) {
-  return spawnSync(agent.file, argv, { env: sandbox.environment, encoding: 'utf8', timeout: 30_000 });
+  const ended = spawnSync(agent.file, argv, { env: sandbox.environment, encoding: 'utf8', timeout: 30_000 });
+  assert.ifError(ended.error);
+  return ended;
 }
 
 /** Never with a key: with one it would make this machine a node of a cluster. */
@@ -162,6 +164,14 @@ test('it starts, answers on its socket, refuses a second run, and exits with 0 o
   assert.deepEqual(await once(child, 'exit'), [0, null]);
   assert.ok(performance.now() - asked < stepOf(USUAL).callMs);
   assert.ok(!existsSync(sandbox.paths.socket));
+});
+
+test('an agent that cannot make its socket exits, and does not run on without it', (t) => {
+  const sandbox = makeSandbox(t);
+  sandbox.put(path.relative(sandbox.folder, path.dirname(sandbox.paths.statusSocket)), 'not a folder');
+  const { status, stderr } = call(sandbox, 'start');
+  assert.notEqual(status, 0);
+  assert.match(stderr, /^node-agent: /m);
 });
 
 test('an agent killed during its first start keeps the identity that it has shown', async (t) => {
