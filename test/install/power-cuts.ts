@@ -81,6 +81,6 @@ export async function isBootable({ file, format, sector }: DiskSpec): Promise<bo
     return false;
   }
   const partitions = readTable(bytes, sector ?? 512)?.map(({ name }) => name);
-  if (partitions?.join() !== 'bios-boot,esp,root') throw new Error(`${file}: MBR, but ${partitions}`);
+  if (partitions?.join() !== 'bios-boot,esp,root-a') throw new Error(`${file}: MBR, but ${partitions}`);
   return true;
 }
