@@ -37,3 +37,20 @@ test('a helper reaches the tests that use it, and the manual only the checks of 
   assert.ok(affected(tree, ['docs/time.md'], tests).includes('test/docs.test.ts'));
   assert.deepEqual(affected(tree, [], tests), []);
 });
+
+test('a deleted file reaches those that still import it', () => {
+  const without = new Map([...tree].filter(([file]) => file !== 'agent/metrics/render.ts'));
+  assert.ok(affected(without, ['agent/metrics/render.ts'], tests).includes('agent/metrics/metrics.test.ts'));
+});
+
+test('a page, an example or a notice reaches the tests that read it', () => {
+  for (const [file, reader] of [
+    ['docs/events.md', 'build/events.test.ts'],
+    ['docs/architecture.md', 'agent/cluster/graph.test.ts'],
+    ['docs/agent.md', 'test/promises/surface.test.ts'],
+    ['docs/clusteros-build.1', 'test/reference.test.ts'],
+    ['examples/frozen.yaml', 'build/definition/schema.test.ts'],
+    ['THIRD-PARTY-NOTICES.txt', 'build/agent/components.test.ts'],
+  ])
+    assert.deepEqual(affected(tree, [file], [reader]), [reader], file);
+});

@@ -8,11 +8,12 @@ type Tree = ReadonlyMap<string, string | undefined>;
 
 const CODE = /\.(ts|mjs)$/;
 const OF_TESTS = /\.test\.ts$|(^|\/)(test|testing)\//;
-const PROSE = /^docs\/|^[^/]+\.(md|txt)$|^LICENSE$/;
+/** Programs name these in their hints; only tests read them. */
+const PROSE = /^docs\/|^[^/]+\.md$/;
 /** They read the whole tree. */
-const ALWAYS = /^test\/(lint|layers|docs|docs-install|commands)\.test\.ts$/;
+const ALWAYS = /^test\/(lint|layers|docs|docs-install|commands|promises\/surface)\.test\.ts$/;
 /** A path as one text, or as the arguments of path.join. */
-const NAMED = /(?:'[\w.-]+',\s*)*'[\w./-]+\.[a-z]+'/g;
+const NAMED = /(?:'[\w.-]+',\s*)*'[\w./-]+\.[a-z\d]+'/g;
 const OF_TYPES = /^(?:import|export) type [^;]*;/gm;
 
 /** Code that runs only where a definition or a setting asks for it, by the word that a test needs for that. */
@@ -30,7 +31,8 @@ export function affectedSince(root: string, revision: string, tests: readonly st
   const git = (...words: string[]) =>
     execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0').filter(Boolean);
   const changed = git('diff', '-z', '--name-only', '--no-renames', revision, '--');
-  const added = git('ls-files', '-z', '--others', '--exclude-standard');
+  // A stray file at the top is no setting of the project until git knows it.
+  const added = git('ls-files', '-z', '--others', '--exclude-standard').filter((file) => file.includes('/'));
   const gone = new Set(git('ls-files', '-z', '--deleted'));
   const files = [...git('ls-files', '-z'), ...added].filter((file) => !gone.has(file));
   const textOf = (file: string) =>
@@ -39,9 +41,11 @@ export function affectedSince(root: string, revision: string, tests: readonly st
 }
 
 /** Pure. */
-export function affected(tree: Tree, changed: readonly string[], tests: readonly string[]): string[] {
+export function affected(present: Tree, changed: readonly string[], tests: readonly string[]): string[] {
+  // What was deleted or renamed still reaches whoever names it.
+  const tree: Tree = new Map([...changed.map((file) => [file, undefined] as const), ...present]);
   const edges = new Map([...tree.keys()].map((file) => [file, namedIn(tree, file)]));
-  const causes = changed.filter((file) => !PROSE.test(file)).flatMap((file) => readersOf(tree, file));
+  const causes = changed.flatMap((file) => readersOf(tree, file));
   return tests.filter((test) => {
     if (ALWAYS.test(test)) return changed.length > 0;
     const reached = new Set([test]);
@@ -59,21 +63,24 @@ export function affected(tree: Tree, changed: readonly string[], tests: readonly
 /** What a file imports, starts or reads by name. */
 function namedIn(tree: Tree, file: string): string[] {
   const names = (tree.get(file) ?? '').replace(OF_TYPES, '').match(NAMED) ?? [];
+  const isRead = (it: string) => tree.has(it) && (OF_TESTS.test(file) || !PROSE.test(it));
   return names.flatMap((name) => {
     const parts = name.replaceAll("'", '').split(/,\s*/);
     const ends = parts.map((_, at) => path.join(...parts.slice(at)));
-    return ends.flatMap((end) => [path.join(path.dirname(file), end), end]).filter((it) => tree.has(it));
+    return ends.flatMap((end) => [path.join(path.dirname(file), end), end]).filter(isRead);
   });
 }
 
 /** Code stands for itself. Any other file may be read by the code of the nearest folder that has some. */
 function readersOf(tree: Tree, file: string): string[] {
-  if (CODE.test(file)) return [file];
+  if (CODE.test(file) || PROSE.test(file)) return [file];
   const code = [...tree.keys()].filter((it) => CODE.test(it));
   for (let folder = path.dirname(file); folder !== '.'; folder = path.dirname(folder)) {
     const beside = code.filter((it) => path.dirname(it) === folder);
     if (beside.length > 0) return beside;
   }
-  // Examples are named by the tests that use them; the lock file and the like concern all.
-  return file.includes('/') ? [file] : code;
+  // The lock file and the like concern all. An example is named, or its whole folder is.
+  if (!file.includes('/')) return code;
+  const whole = new RegExp(`['/\`]${RegExp.escape(file.split('/')[0])}(/?'[);]|/[*$])`);
+  return [file, ...code.filter((it) => OF_TESTS.test(it) && whole.test(tree.get(it) ?? ''))];
 }

@@ -25,7 +25,7 @@ const FLAGS = ['--all', '--list', '--budget', '--record'] as const;
 
 export const USAGE = `usage: run-tests.mjs [unit|cluster|integration|packer|golden] [FILE.test.ts...]
   --all            also run the additional rounds (npm run test:all)
-  --list           list what --all adds, or the files of --shard and --affected, with minutes; run nothing
+  --list           list what --all adds, or the files that are chosen, with minutes; run nothing
   --shard N/M      run one of M parts of about equal length
   --affected REV   run what of --all a change since REV can reach (npm run test:affected -- REV)
   --budget         fail if a file takes more than twice its budget (npm run test:budget)
@@ -33,8 +33,8 @@ export const USAGE = `usage: run-tests.mjs [unit|cluster|integration|packer|gold
   --name PATTERN   run only tests whose name matches
 `;
 
-/** @returns the unknown word, instead of a command */
-export function parseCommand(words: readonly string[]): TestCommand | { readonly unknown: string } {
+/** @returns what is wrong, instead of a command */
+export function parseCommand(words: readonly string[]): TestCommand | { readonly wrong: string } {
   const files: string[] = [];
   const kinds: Kind[] = [];
   const namePatterns: string[] = [];
@@ -49,14 +49,19 @@ export function parseCommand(words: readonly string[]): TestCommand | { readonly
       const [number = 0, of = 0] = /^\d+\/\d+$/.test(words[++at] ?? '')
         ? words[at].split('/').map(Number)
         : [];
-      if (number < 1 || number > of) return { unknown: `--shard ${words[at] ?? ''}`.trim() };
+      if (number < 1 || number > of) return { wrong: '--shard takes N/M, with N from 1 to M' };
       part.shard = { number, of };
     } else if (word.endsWith('.test.ts')) files.push(word);
     else if (word === 'golden') kinds.push('unit');
     else if ((KINDS as readonly string[]).includes(word)) kinds.push(word as Kind);
     else if (word === '--name' && words[at + 1] !== undefined) namePatterns.push(words[++at] ?? '');
     else if ((FLAGS as readonly string[]).includes(word)) flags.add(word);
-    else return { unknown: word };
+    else return { wrong: `unknown test argument "${word}"` };
+  }
+  try {
+    for (const pattern of namePatterns) new RegExp(pattern);
+  } catch (error) {
+    return { wrong: `--name: ${error.message}` };
   }
   const all = flags.has('--all') || part.affected !== undefined;
   return {

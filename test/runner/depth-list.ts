@@ -23,6 +23,9 @@ const WHOLE: readonly Deep[] = [
   },
 ];
 
+/** More short files than this are shown as a sum. */
+const NAMED_SHORT = 20;
+
 const TEXT = String.raw`'((?:[^'\\]|\\.)*)'`;
 const CALLS = [
   new RegExp(String.raw`\bdepth\(\s*${TEXT},\s*([\d.]+),?\s*\)`, 'g'),
@@ -59,7 +62,9 @@ export function renderFiles(files: readonly string[], seconds: Times): string {
     `${String(Math.ceil(of.reduce((sum, file) => sum + minutes(file), 0))).padStart(5)} min  ${what}\n`;
   return [
     ...long.map((file) => row([file], file)),
-    row(short, `${short.length} short files`),
+    ...(short.length > NAMED_SHORT
+      ? [row(short, `${short.length} short files`)]
+      : short.map((file) => `   <1 min  ${file}\n`)),
     row(files, 'in all, one after the other'),
   ].join('');
 }

@@ -4,13 +4,14 @@
  * and has failed. The last line is `N passed, N failed`.
  */
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { affectedSince } from './affected.ts';
 import { collect, collectNamed, type TestFile } from './collect.ts';
 import { parseCommand, type TestCommand, USAGE } from './command.ts';
 import { deepList, deepSeconds, renderDeepList, renderFiles } from './depth-list.ts';
+import { signalDescendants } from './descendants.ts';
 import { failureLines, flakyLines, skipLines, timeTable, totalLine } from './report.ts';
 import { runAll } from './run-all.ts';
 import { IMAGES, type Job, jobsOf } from './schedule.ts';
@@ -40,12 +41,20 @@ const IMAGES_JOB: Job = {
   ...{ cpu: 1.5, memoryMiB: 4096, images: false, heavy: true, deadlines: false, scenario: false },
 };
 
+// As after `| head`: the exit code still tells.
+process.stdout.on('error', () => {});
 process.exitCode = await main(process.argv.slice(2));
 
 async function main(words: readonly string[]): Promise<number> {
-  const command = parseCommand(words);
-  if ('unknown' in command) {
-    process.stderr.write(`clusteros: unknown test argument "${command.unknown}"\n${USAGE}`);
+  if (words.includes('--help')) {
+    print(USAGE);
+    return 0;
+  }
+  // npm keeps a flag that stands before "--", and hours of tests would start without it.
+  const kept = ['list', 'shard', 'name'].find((flag) => process.env[`npm_config_${flag}`] !== undefined);
+  const command = kept ? { wrong: `npm took --${kept}; write -- before it` } : parseCommand(words);
+  if ('wrong' in command) {
+    process.stderr.write(`clusteros: ${command.wrong}\n${USAGE}`);
     return 2;
   }
   const budget = readBudget(ROOT);
@@ -57,7 +66,7 @@ async function main(words: readonly string[]): Promise<number> {
     return 2;
   }
   const isPart = command.affected !== undefined || command.shard !== undefined;
-  if (isPart)
+  if (isPart || (named && command.list))
     print(
       renderFiles(
         files.map(({ file }) => file),
@@ -114,6 +123,8 @@ function print(text: string): void {
 
 /** The files of this run, or why they cannot be found. */
 function chosen({ files, kinds, affected, shard }: TestCommand, seconds: Times): TestFile[] | string {
+  const missing = files.find((file) => !existsSync(file));
+  if (missing !== undefined) return `there is no file ${missing}`;
   const all = files.length > 0 ? collectNamed(ROOT, files) : collect(ROOT, kinds);
   let names = all.map(({ file }) => file);
   try {
@@ -126,16 +137,16 @@ function chosen({ files, kinds, affected, shard }: TestCommand, seconds: Times):
   return all.filter(({ file }) => names.includes(file));
 }
 
-/** First the tests are ended, which clear up what they made; the second time their processes are, and what hangs on them. */
+/** The tests and all that they started get SIGTERM; the second time, SIGKILL. */
 function end(stop: AbortController, signal: 'SIGINT' | 'SIGTERM'): void {
   if (!stop.signal.aborted) {
     process.stderr.write('clusteros: stopping the tests; press Ctrl-C again to exit at once\n');
+    signalDescendants('SIGTERM');
     // Node's runner writes into the reason.
     stop.abort(new Error(signal));
     return;
   }
-  const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim();
-  for (const pid of children === '' ? [] : children.split(' ')) process.kill(Number(pid), 'SIGKILL');
+  signalDescendants('SIGKILL');
   process.exit(exitOf(signal));
 }
 

@@ -43,7 +43,10 @@ export async function runAll(jobs: readonly Job[], options: RunAll, run = runJob
   for (const [index, first] of outcomes.entries()) {
     if (!options.retries || first.failed === 0 || !first.job.scenario || signal.aborted) continue;
     const second = await runAs(first.job, `${first.job.name}, once more`);
-    if (second.failed > 0) continue;
+    const skipsMore =
+      second.skipped.length > first.skipped.length ||
+      second.skipped.some((why) => !first.skipped.includes(why));
+    if (second.failed > 0 || skipsMore) continue;
     outcomes[index] = second;
     flaky.push(first);
   }

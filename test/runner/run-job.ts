@@ -66,7 +66,9 @@ export async function runJob(job: Job, options: RunOptions): Promise<Outcome> {
   const skipped: string[] = [];
   const failures: Omit<Failure, 'transcripts'>[] = [];
   const secondsOf = new Map<string, number>();
+  let hasEnded = false;
   events.on('test:summary', ({ counts, file }) => {
+    hasEnded ||= file !== undefined;
     if (file !== undefined) return;
     const { passed, failed, cancelled } = counts as typeof counts & { failed: number };
     seen.passed += passed;
@@ -81,31 +83,35 @@ export async function runJob(job: Job, options: RunOptions): Promise<Outcome> {
     const reason = skip ?? todo;
     if (reason !== undefined && reason !== false)
       skipped.push(typeof reason === 'string' ? reason : 'no reason given');
-    // The runner counts a file without any test as a test that passed.
-    if (file === undefined || path.resolve(root, name) !== file || file === GROUP) return;
-    seen.passed -= 1;
-    seen.failed += 1;
-    failures.push({ name, where: path.relative(root, file), said: '    it holds no test\n' });
+    // Node counts a process without any test as a test that passed.
+    if (path.resolve(root, name) === file) seen.passed -= 1;
   });
-  events.on('test:fail', ({ name, file, line, details }) => {
+  events.on('test:fail', ({ name, file, line, details, todo }) => {
     const { error } = details;
     // A suite only repeats what its tests said.
-    if ((error as { failureType?: string }).failureType === 'subtestsFailed') return;
+    if (todo || (error as { failureType?: string }).failureType === 'subtestsFailed') return;
     const where = file === undefined ? job.name : `${path.relative(root, file)}:${line}`;
     const lines = inspect(error.cause ?? error).split('\n');
     const said = endsOf(lines.filter((text) => !/^\s+at .*node:internal/.test(text)));
     failures.push({ name, where, said: said.map((text) => `    ${text}\n`).join('') });
   });
+  const fail = (name: string, why: string) => failures.push({ name, where: name, said: `    ${why}\n` });
   let text = '';
   try {
     for await (const piece of events.compose(new spec())) text += piece;
   } catch (error) {
-    seen.failed += 1;
-    failures.push({ name: job.name, where: job.name, said: `    ${inspect(error)}\n` });
+    fail(job.name, inspect(error));
   }
+  if (failures.length === 0 && namePatterns === undefined) {
+    if (secondsOf.size > 0 && !hasEnded) fail(job.name, 'its process exited before its tests had ended');
+    else if (!shared && secondsOf.size === 0) fail(job.name, 'it holds no test');
+    else if (shared) for (const file of job.files) if (!secondsOf.has(file)) fail(file, 'it holds no test');
+  }
+  // Node's counts leave out suites, whose bodies and hooks can fail too.
+  const failed = Math.max(seen.failed, failures.length);
   const transcripts = [...text.matchAll(TRANSCRIPT)].map(([, file = '']) => file);
   return {
-    ...{ job, passed: seen.passed, failed: seen.failed, skipped, text, secondsOf },
+    ...{ job, passed: seen.passed, failed, skipped, text, secondsOf },
     failures: failures.map((failure) => ({ ...failure, transcripts })),
     seconds: (performance.now() - started) / 1000,
   };

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { eventually } from '../cluster/waits.ts';
 import { needsIn } from './collect.ts';
 import { parseCommand } from './command.ts';
 import { deepIn } from './depth-list.ts';
@@ -29,9 +31,10 @@ test('a file declares its needs, and an unknown word is an error that names the 
 });
 
 test('unknown words on the command line are refused', () => {
-  assert.deepEqual(parseCommand(['--al']), { unknown: '--al' });
+  assert.deepEqual(parseCommand(['--al']), { wrong: 'unknown test argument "--al"' });
+  assert.match(parseCommand(['--name', '(']).wrong, /^--name: Invalid regular expression/);
   const command = parseCommand(['unit', 'a.test.ts', '--name', 'of a node']);
-  assert.ok(!('unknown' in command));
+  assert.ok(!('wrong' in command));
   assert.deepEqual(
     [command.kinds, command.files, command.namePatterns],
     [['unit'], ['a.test.ts'], ['of a node']],
@@ -69,14 +72,20 @@ test('shards have each file once and about the same length; a wrong one is refus
   ]);
   assert.deepEqual(parseCommand(['--shard', '2/8']).shard, { number: 2, of: 8 });
   for (const wrong of ['0/8', '9/8', '2', ''])
-    assert.deepEqual(parseCommand(['--shard', wrong]), { unknown: `--shard ${wrong}`.trim() });
+    assert.match(parseCommand(['--shard', wrong]).wrong, /^--shard takes N\/M/);
 });
 
 test('a failed scenario runs once more, alone, and is FLAKY if it then passes', async (t) => {
   const logs = mkdtempSync(path.join(ROOT, '.cache', 'runner-test-'));
   t.after(() => rmSync(logs, { recursive: true }));
   const job = (name, scenario) => ({ name, scenario, files: [name], seconds: 1, cpu: 0.1, memoryMiB: 1 });
-  const jobs = [job('flaky', true), job('broken', true), job('unit', false), job('well', true)];
+  const jobs = [
+    job('flaky', true),
+    job('broken', true),
+    job('unit', false),
+    job('well', true),
+    job('shy', true),
+  ];
   const runWith = async (retries) => {
     const runs = [];
     let running = 0;
@@ -85,9 +94,10 @@ test('a failed scenario runs once more, alone, and is FLAKY if it then passes', 
       running += 1;
       await new Promise(setImmediate);
       runs.push({ name: job.name, running: running-- });
-      const failed = job.name === 'well' || (job.name === 'flaky' && !isFirst) ? 0 : 1;
+      const failed = job.name === 'well' || (['flaky', 'shy'].includes(job.name) && !isFirst) ? 0 : 1;
+      const skipped = job.name === 'shy' && !isFirst ? ['not this time'] : [];
       const failures = [{ name: 'a race', transcripts: ['/tmp/x.txt'] }];
-      return { job, failed, passed: 1 - failed, seconds: 0, text: `first: ${isFirst}`, failures };
+      return { job, failed, passed: 1 - failed, seconds: 0, text: `first: ${isFirst}`, failures, skipped };
     };
     const options = { logs, retries, print() {}, signal: new AbortController().signal };
     return { ...(await runAll(jobs, options, run)), again: runs.slice(jobs.length) };
@@ -96,8 +106,9 @@ test('a failed scenario runs once more, alone, and is FLAKY if it then passes', 
   assert.deepEqual(again, [
     { name: 'flaky', running: 1 },
     { name: 'broken', running: 1 },
+    { name: 'shy', running: 1 },
   ]);
-  assert.equal(totalLine(outcomes), '2 passed, 2 failed\n');
+  assert.equal(totalLine(outcomes), '2 passed, 3 failed\n');
   assert.deepEqual(flakyLines(flaky, logs), [
     `FLAKY flaky: a race (first run: /tmp/x.txt, ${logs}/flaky.log)`,
   ]);
@@ -112,11 +123,15 @@ describe('a run', () => {
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  const ran = (text: string) => {
-    const file = path.join(folder, 'sample.test.ts');
-    writeFileSync(file, `import { test } from 'node:test';\n${text}`);
-    const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-    const argv = [path.join(import.meta.dirname, 'main.ts'), file];
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const MAIN = path.join(import.meta.dirname, 'main.ts');
+  const sample = (text: string, name = 'sample') => {
+    const file = path.join(folder, `${name}.test.ts`);
+    writeFileSync(file, `import { after, describe, test } from 'node:test';\n${text}`);
+    return file;
+  };
+  const ran = (text: string, ...more: string[]) => {
+    const argv = [MAIN, sample(text), ...more];
     const { stdout, status } = spawnSync(process.execPath, argv, { cwd: ROOT, env, encoding: 'utf8' });
     return { stdout, status, last: stdout.trimEnd().split('\n').at(-1) };
   };
@@ -155,6 +170,62 @@ describe('a run', () => {
     assert.match(stdout, /^skipped: 2, not root$/m);
     assert.equal(last, '1 passed, 0 failed');
     assert.equal(status, 0);
+  });
+
+  test('fails when a suite or its hook throws, and when a file exits early', () => {
+    for (const [text, said] of [
+      ["describe('s', () => { throw Error('its body'); });", /its body/],
+      [
+        "describe('s', () => { after(() => { throw Error('its hook'); }); test('x', () => {}); });",
+        /its hook/,
+      ],
+      ["test('b', () => new Promise(() => setTimeout(process.exit, 200, 0)));", /exited before its tests/],
+    ]) {
+      const { stdout, status } = ran(`test('a', () => {});\n${text}`);
+      assert.equal(status, 1, text);
+      assert.match(stdout.split('once more, what failed:')[1], said);
+    }
+  });
+
+  test('by name passes where one file has a match, and fails where none has', () => {
+    const other = sample("test('wanted', () => {});", 'other');
+    assert.equal(ran("test('a', () => {});", other, '--name', 'wanted').last, '1 passed, 0 failed');
+    assert.equal(ran("test('a', () => {});", other, '--name', 'nothing').status, 1);
+  });
+
+  test('of files that share a process names the one that is empty or does not load', () => {
+    const outcome = (text: string) => {
+      const files = [sample(text, 'bad'), sample("test('a', () => {});")].map((it) =>
+        path.relative(ROOT, it),
+      );
+      const script = `import { runJob } from '${path.join(import.meta.dirname, 'run-job.ts')}';
+        const options = { root: process.cwd(), limitMs: Infinity, usage: '${folder}' };
+        console.log(JSON.stringify(await runJob({ name: 'both', files: ${JSON.stringify(files)} }, options)));`;
+      const file = path.join(folder, 'job.mjs');
+      writeFileSync(file, script);
+      return JSON.parse(spawnSync(process.execPath, [file], { cwd: ROOT, env, encoding: 'utf8' }).stdout);
+    };
+    for (const text of ['', "throw Error('at once');"]) {
+      const { passed, failed, failures } = outcome(text);
+      assert.deepEqual([passed, failed], [1, 1]);
+      assert.match(failures[0].name, /bad\.test\.ts/);
+    }
+  });
+
+  test('that is stopped ends what its tests have started', async () => {
+    const soon = { deadlineMs: 60_000 };
+    const mark = path.join(folder, 'pid');
+    const file = sample(`import { spawn } from 'node:child_process';
+      test('a', () => new Promise(() => spawn('sh', ['-c', 'echo $$ > ${mark}; exec sleep 120'])));`);
+    const runner = spawn(process.execPath, [MAIN, file], { cwd: ROOT, env, stdio: 'ignore' });
+    const pid = await eventually(
+      'sleep runs',
+      () => existsSync(mark) && readFileSync(mark, 'utf8').trim(),
+      soon,
+    );
+    runner.kill('SIGTERM');
+    assert.deepEqual(await once(runner, 'exit'), [143, null]);
+    await eventually('sleep has ended', () => !existsSync(`/proc/${pid}/exe`), soon);
   });
 
   test('of a file without tests, or one that cannot be read, fails', () => {
