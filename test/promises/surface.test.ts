@@ -16,6 +16,7 @@ test('all that a recorded release offered to programs is still there', () => {
   assert.ok(recordings.includes('surface-e3b34e43.txt'));
   for (const file of recordings) {
     const recorded = parseSurface(readFileSync(path.join(import.meta.dirname, file), 'utf8'));
+    assert.ok(recorded.has('routes'), `${file} is no recording`);
     assert.deepEqual(
       broken(recorded, now).filter((line) => !RETIRED.includes(line)),
       [],
@@ -32,4 +33,13 @@ test('a removal or another type is found; an addition or a moved file is not', (
   assert.deepEqual(after('.n always\n', ''), ['JSON of agent/a.ts:1: .n always']);
   assert.deepEqual(after('GET /a', 'GET /a\nGET /b'), []);
   assert.deepEqual(after('a.ts:1', 'other/b.ts:7'), []);
+});
+
+test('a flag or setting that becomes required is found; one that no longer is, or a new command, is not', () => {
+  const surface = (...lines) => parseSurface(['# required flags and settings', ...lines].join('\n'));
+  const before = surface('flash needs [--to]');
+  assert.deepEqual(broken(before, surface('flash needs [--serial,--to]')), [
+    'required flags and settings: flash needs [--serial,--to]',
+  ]);
+  assert.deepEqual(broken(before, surface('flash needs []', 'new needs [--all]')), []);
 });

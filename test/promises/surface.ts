@@ -8,6 +8,8 @@ type Surface = Map<string, readonly string[]>;
 
 /** Begins the heading of a JSON document. Its place follows, which only helps the reader. */
 const DOCUMENT = 'JSON of ';
+/** Lines of the form `OWNER needs [WHAT]`. Here it is an addition that breaks a program. */
+const REQUIRED = 'required flags and settings';
 const SCHEMAS = {
   'cluster.yaml': ['build/definition/schema.ts', 'definitionSchema'],
   'node.yaml': ['agent/config/settings.ts', 'settingsSchema'],
@@ -18,6 +20,7 @@ const SCHEMAS = {
 export async function surfaceOf(root: string): Promise<Surface> {
   const load = (file: string) => import(path.join(root, file));
   const surface: Surface = new Map();
+  const required: string[] = [];
   const programs = {
     agent: (await load('agent/cli/program.ts')).makeProgram({}, () => {}),
     build: (await load('build/cli/program.ts')).makeProgram({}),
@@ -25,7 +28,7 @@ export async function surfaceOf(root: string): Promise<Surface> {
   for (const [folder, program] of Object.entries(programs)) {
     const { EXIT_CODES } = await load(`${folder}/errors.ts`);
     const exits = Object.entries(EXIT_CODES).map(([name, { code }]) => `${code} ${name}`);
-    surface.set(`commands of ${program.name()}`, commandsOf(program, program.name()));
+    surface.set(`commands of ${program.name()}`, commandsOf(program, program.name(), required));
     surface.set(`exit codes of ${program.name()}`, exits);
   }
   const { ROUTES, STATUS_ROUTES } = await load('agent/api/routes.ts');
@@ -34,8 +37,10 @@ export async function surfaceOf(root: string): Promise<Surface> {
   surface.set('routes of the read-only socket', routes(STATUS_ROUTES));
   for (const [name, [file, key]] of Object.entries(SCHEMAS)) {
     const schema = z.toJSONSchema((await load(file))[key], { io: 'input', unrepresentable: 'any' });
-    surface.set(`settings of ${name}`, settingsOf(schema, '', schema));
+    const demand = (at: string, keys: string[]) => required.push(`${name}${at} needs [${keys.toSorted()}]`);
+    surface.set(`settings of ${name}`, settingsOf(schema, '', schema, demand));
   }
+  surface.set(REQUIRED, required);
   for (const [heading, lines] of Object.entries(wordsIn(root))) surface.set(heading, lines);
   surface.set('Pulumi', pulumiMembersIn(root));
   const once = new Map(
@@ -45,7 +50,9 @@ export async function surfaceOf(root: string): Promise<Surface> {
   return new Map([...surface].map(([heading, lines]) => [heading, [...new Set(lines)].sort()]));
 }
 
-function commandsOf(command, words: string): string[] {
+function commandsOf(command, words: string, demands: string[]): string[] {
+  const flags = command.options.filter(({ mandatory }) => mandatory).map(({ long }) => long);
+  demands.push(`${words} needs [${flags.toSorted()}]`);
   const needed = command.registeredArguments.filter(({ required }) => required).length;
   return [
     `${words} needs ${needed} arguments`,
@@ -57,15 +64,16 @@ function commandsOf(command, words: string): string[] {
       ...argChoices.map((choice) => `${words} ${long} ${choice}`),
     ]),
     ...command.commands.flatMap((inner) =>
-      [inner.name(), ...inner.aliases()].flatMap((name) => commandsOf(inner, `${words} ${name}`)),
+      [inner.name(), ...inner.aliases()].flatMap((name) => commandsOf(inner, `${words} ${name}`, demands)),
     ),
   ];
 }
 
 /** A line for each type and word that is taken, so that taking more is an addition. */
-function settingsOf(schema, at: string, top): string[] {
+function settingsOf(schema, at: string, top, demand): string[] {
   const { $ref, anyOf = [], oneOf = [], allOf = [], properties = {}, items, additionalProperties } = schema;
-  if ($ref !== undefined) return settingsOf(top.$defs[path.basename($ref)], at, top);
+  if ($ref !== undefined) return settingsOf(top.$defs[path.basename($ref)], at, top, demand);
+  if (schema.properties) demand(at, schema.required ?? []);
   const words = schema.enum ?? (schema.const === undefined ? [] : [schema.const]);
   return [
     ...(at === ''
@@ -74,10 +82,10 @@ function settingsOf(schema, at: string, top): string[] {
           .flat()
           .map((type) => `${at}: ${type}`)),
     ...words.map((word) => `${at} = ${JSON.stringify(word)}`),
-    ...[...anyOf, ...oneOf, ...allOf].flatMap((branch) => settingsOf(branch, at, top)),
-    ...Object.entries(properties).flatMap(([key, inner]) => settingsOf(inner, `${at}.${key}`, top)),
-    ...(items ? settingsOf(items, `${at}[]`, top) : []),
-    ...(additionalProperties ? settingsOf(additionalProperties, `${at}.*`, top) : []),
+    ...[...anyOf, ...oneOf, ...allOf].flatMap((branch) => settingsOf(branch, at, top, demand)),
+    ...Object.entries(properties).flatMap(([key, inner]) => settingsOf(inner, `${at}.${key}`, top, demand)),
+    ...(items ? settingsOf(items, `${at}[]`, top, demand) : []),
+    ...(additionalProperties ? settingsOf(additionalProperties, `${at}.*`, top, demand) : []),
   ];
 }
 
@@ -110,6 +118,7 @@ export function broken(recorded: Surface, now: Surface): string[] {
   const sharing = (heading: string, end: string) =>
     [...now.keys()].filter((other) => other.startsWith(`${heading.split(end)[0]}${end}`));
   return [...recorded].flatMap(([heading, lines]) => {
+    if (heading === REQUIRED) return lines.flatMap((line) => newDemands(line, now.get(REQUIRED) ?? []));
     const [ofFile, ofProgram] = [sharing(heading, ':'), sharing(heading, '/')];
     const candidates = heading.startsWith(DOCUMENT) ? (ofFile.length > 0 ? ofFile : ofProgram) : [heading];
     const [least = lines] = candidates
@@ -118,6 +127,19 @@ export function broken(recorded: Surface, now: Surface): string[] {
       .sort((a, b) => a.length - b.length);
     return least.map((line) => `${heading}: ${line}`);
   });
+}
+
+/** Nothing, if what was enough is still enough for one form of that command or setting. */
+function newDemands(recorded: string, now: readonly string[]): string[] {
+  const [owner, ...enough] = partsOf(recorded);
+  const forms = now.filter((line) => partsOf(line)[0] === owner);
+  const takes = (line: string) => partsOf(line).every((part) => part === owner || enough.includes(part));
+  return forms.some(takes) ? [] : forms.map((line) => `${REQUIRED}: ${line}`);
+}
+
+function partsOf(line: string): string[] {
+  const [owner, list] = line.split(' needs [');
+  return [owner, ...list.slice(0, -1).split(',').filter(Boolean)];
 }
 
 export function renderSurface(surface: Surface): string {
