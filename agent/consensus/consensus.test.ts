@@ -3,6 +3,7 @@ import * as assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
+import { depth } from '../../test/depth.ts';
 import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
 import { latestSnapshot, takeSnapshot } from './snapshots.ts';
@@ -58,7 +59,11 @@ test('three nodes with real etcd become voters, replace one without data, and le
   assert.equal((await clientOf(others[0] ?? victim).range('/test/kept')).kvs[0]?.value, 'yes');
 });
 
-test('a lost majority is recovered from a snapshot, and the node of the old cluster follows', async (t) => {
+const SNAPSHOT = depth('a recovery from a snapshot, without agents', 1);
+
+test('a lost majority is recovered from a snapshot, and the node of the old cluster follows', {
+  skip: SNAPSHOT,
+}, async (t) => {
   const cluster = await startNodes(t, 3);
   const [first, second, third] = cluster.nodes;
   assert.ok(first && second && third);

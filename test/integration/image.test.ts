@@ -23,6 +23,7 @@ describe('the image file', () => {
   let folder: string;
   let built: TestImage;
   let raw: string;
+  let root: Promise<string> | undefined;
   before(async () => {
     folder = mkdtempSync(path.join(tmpdir(), 'cos-image-'));
     built = await testImage('debian-13');
@@ -72,7 +73,7 @@ describe('the image file', () => {
       assert.match(line, /^[^:]+:[!*]+:/, 'an account has a password');
     assert.deepEqual(await secretsBelow('/etc', ext4), ['gshadow', 'shadow']);
     const secrets = ['build.proxy.example', ROOT, folder, cacheFolderOf(), 'mmdebstrap.', ...hostNames()];
-    assert.deepEqual(await occurrences(raw, secrets), []);
+    assert.deepEqual(await occurrences(raw, [...secrets, 'VERSION_ID="13"']), ['VERSION_ID="13"']);
   });
 
   // interrupt.test.ts builds one of them again.
@@ -136,21 +137,14 @@ describe('the image file', () => {
 
   async function cut(name: string, fromMiB: number, lengthMiB: number): Promise<string> {
     const part = path.join(folder, name);
-    await run([
-      'dd',
-      `if=${raw}`,
-      `of=${part}`,
-      'bs=1M',
-      `skip=${fromMiB}`,
-      `count=${lengthMiB}`,
-      'conv=sparse',
-      'status=none',
-    ]);
+    const window = `driver=raw,offset=${fromMiB}M,size=${lengthMiB}M,file.filename=${raw}`;
+    await run(['qemu-img', 'convert', '--image-opts', window, '-O', 'raw', part]);
     return part;
   }
 
   function rootPartition(): Promise<string> {
-    return cut('root.raw', 66, 8192 - 67);
+    root ??= cut('root.raw', 66, 8192 - 67);
+    return root;
   }
 });
 
@@ -159,15 +153,20 @@ function hostNames(): string[] {
   return hostname().length >= 6 && hostname() !== 'localhost' ? [hostname()] : [];
 }
 
-/** Which of the texts are somewhere in a file, however large it is. */
+/** Which of the texts are somewhere in a raw disk. Its holes are not read. */
 async function occurrences(file: string, texts: readonly string[]): Promise<string[]> {
   const longest = Math.max(...texts.map((text) => Buffer.byteLength(text)));
   const found = new Set<string>();
+  const extents = JSON.parse((await run(['qemu-img', 'map', '-f', 'raw', '--output=json', file])).stdout);
   let rest = Buffer.alloc(0);
-  for await (const chunk of createReadStream(file, { highWaterMark: 8 * 2 ** 20 })) {
-    const window = Buffer.concat([rest, chunk as Buffer]);
-    for (const text of texts) if (window.includes(text)) found.add(text);
-    rest = window.subarray(Math.max(0, window.length - longest));
+  for (const { start, length, zero } of extents) {
+    if (zero) continue;
+    const range = { start, end: start + length - 1, highWaterMark: 8 * 2 ** 20 };
+    for await (const chunk of createReadStream(file, range)) {
+      const window = Buffer.concat([rest, chunk as Buffer]);
+      for (const text of texts) if (window.includes(text)) found.add(text);
+      rest = window.subarray(Math.max(0, window.length - longest));
+    }
   }
   return [...found];
 }

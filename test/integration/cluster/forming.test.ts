@@ -19,6 +19,7 @@ import { allReach } from '../../cluster/pings.ts';
 import { type PortState, portStates } from '../../cluster/ports.ts';
 import { eventuallyHolds } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 /** Over which the machines are switched on. */
 const SPREAD_MS = 8_000;
@@ -30,7 +31,9 @@ const SERVICE = '10.42.255.1';
 const CLOSED = [7373, 7374, 7375, 9100, 80, 7950];
 const OPEN = [7946, 7947];
 
-test('five machines in any order form a cluster with three voters, seven with five', async (t) => {
+const skip = depth('five and seven machines that start in any order', 2);
+
+test('five machines in any order form a cluster with three voters, seven with five', { skip }, async (t) => {
   const random = chance(t);
   await withCluster(t, { hosts: 5, seed: { key: newKey() }, environment: AS_INSTALLED }, async (cluster) => {
     const machines = [...cluster.machines];

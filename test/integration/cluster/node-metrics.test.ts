@@ -12,6 +12,7 @@ import type { Machine } from '../../cluster/machines.ts';
 import { portStates } from '../../cluster/ports.ts';
 import { eventually, eventuallyHolds } from '../../cluster/waits.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const NODE_YAML = `consensus: { expect: 3 }
 workloads: { node-metrics: { where: "!bare" } }
@@ -22,7 +23,9 @@ const COULD_NOT_CONNECT = 7;
 const PROGRAM = 'prometheus-node-exporter';
 const SOON = { deadlineMs: 180_000, everyMs: 250 };
 
-test('every node has an exporter on the mesh, even when the agent fails', async (t) => {
+const skip = depth('the exporter of a node whose agent fails', 1);
+
+test('every node has an exporter on the mesh, even when the agent fails', { skip }, async (t) => {
   const seed = { key: newKey(), nodeYaml: NODE_YAML };
   const environment = { CLUSTEROS_WORKLOADS_NODE_METRICS_ENABLED: 'yes' };
   await withCluster(t, { hosts: 3, seed, environment }, async ({ machines }) => {

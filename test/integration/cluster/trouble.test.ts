@@ -28,7 +28,9 @@ const PROGRAMS = {
   nft: '/usr/sbin/nft',
 } as const;
 
-test('problems of one node are reported and disappear with their cause', async (t) => {
+const PROBLEMS = depth('busy ports, missing programs and a lost address', 2);
+
+test('problems of one node are reported and disappear with their cause', { skip: PROBLEMS }, async (t) => {
   await withCluster(t, { hosts: 3, seed: { key: newKey() } }, async (cluster) => {
     const machines = [...cluster.machines] as [HostMachine, HostMachine, HostMachine];
     const node = machines[2];
