@@ -51,8 +51,8 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
       const answerMs = clock.monotonicMs() - askedMs;
       const lagSeconds = (await roleNow())?.replica?.lagSeconds ?? 0;
       const [slurmctldMb, agentMb] = [
-        await memoryOf('slurmctld', holder),
-        await memoryOf('node-agent', holder),
+        await memoryOf('slurmctld', machines),
+        await memoryOf('node-agent', machines),
       ];
       seen.push({ answerMs, slurmctldMb, agentMb, lagSeconds });
     }
@@ -67,7 +67,7 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
         `of refusals; the controller ${(await roleNow())?.since === before?.since ? 'stayed' : 'moved'}`,
     );
     assert.equal(accepted.length, machines.length * LOOPS * JOBS);
-    assert.ok(most('slurmctldMb') < MEMORY_MB);
+    assert.ok(most('slurmctldMb') > 0 && most('slurmctldMb') < MEMORY_MB);
     await eachRanOnce(machines, accepted, other);
 
     const array = ['sbatch', '--hold', '--output=/dev/null', `--array=1-${TASKS}`, '--wrap=true'];
@@ -80,9 +80,11 @@ test('each job of a flood from all nodes runs once, and a full queue refuses mor
   });
 });
 
-/** Of the greatest process that runs this program. */
-async function memoryOf(program: string, machine: Machine): Promise<number> {
-  const shown = await machine.must(['ps', '-ww', '-e', '-o', 'rss=,args=']);
+/** Of the greatest process that runs this program, on any machine: the controller may move. */
+async function memoryOf(program: string, machines: readonly Machine[]): Promise<number> {
+  const shown = (
+    await Promise.all(machines.map((it) => it.must(['ps', '-ww', '-e', '-o', 'rss=,args='])))
+  ).join('\n');
   const sizes = [...shown.matchAll(/^ *(\d+) (\S+)/gm)].filter(([, , path = '']) => path.endsWith(program));
   return Math.max(...sizes.map(([, size]) => Number(size))) / 1024;
 }
