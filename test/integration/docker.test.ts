@@ -29,6 +29,7 @@ const LIMIT_MS = 240_000;
 const IN_TIME = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
 /** The same scenarios run in network namespaces, where machines start in a second. */
 const OLDER = depth('a container of debian-12', 3);
+const ALL_CHECKS = depth('all 56 checks of cluster test', 3);
 const FAULTS = depth('five containers cut off, with another address, crashed and wiped', 6);
 
 interface NodeView {
@@ -163,7 +164,14 @@ describe('the quick cluster under Docker', () => {
     );
   });
 
-  test('cluster test passes and restores the cluster', async (t) => {
+  test('the checks of cluster test that disturb nothing pass', async () => {
+    for (const group of ['wireguard', 'systemd']) {
+      const { passed, failed } = await clusteros('test', '--only', group);
+      assert.deepEqual({ passed, failed }, { passed: NODES, failed: 0 }, group);
+    }
+  });
+
+  test('cluster test passes and restores the cluster', { skip: ALL_CHECKS }, async (t) => {
     await scenario(t, async () => {
       const { machines } = cluster;
       const ids = async () => (await settled(machines, IN_TIME)).map(({ id }) => id);

@@ -1,7 +1,7 @@
 // needs: images, cpu 1.2, memory 1.5 GiB
 /** What is known to differ on Ubuntu, on Debian 13 (build/definition/test-profiles.ts), by the ordinary commands. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -84,5 +84,8 @@ function build(profile: string, target: string, cwd: string) {
 function scratch(t: TestContext): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'cos-ubuntu-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  // The image is named after its folder: with one name, a run replaces the image of the last.
+  const named = path.join(folder, 'like-ubuntu');
+  mkdirSync(named);
+  return named;
 }
