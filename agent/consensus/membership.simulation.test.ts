@@ -158,6 +158,21 @@ describe('membership, simulated', () => {
     }
   });
 
+  test('a dead voter that nobody can replace does not keep the others from leaving', () => {
+    for (const leavers of [[0], [1], [0, 1]]) {
+      const ensemble = createEnsemble(3, randomFrom(4));
+      run(ensemble, 60, 'growth');
+      node(ensemble, 2).up = false;
+      for (const index of leavers) ensemble.leaving.add(node(ensemble, index).id);
+      run(ensemble, 30, 'it may return');
+      assert.equal(ensemble.voters().length, 3);
+      run(ensemble, 90, 'leave');
+      assert.equal(ensemble.voters().length, 1, `${leavers}: ${names(ensemble)}`);
+      assert.ok(leavers.length === 2 || !ensemble.leaving.has(names(ensemble)[0]));
+      assert.ok(ensemble.hasQuorum());
+    }
+  });
+
   test('three voters become one when machines have left, but only after minutes', () => {
     const ensemble = createEnsemble(3, randomFrom(4));
     run(ensemble, 60, 'growth');

@@ -151,13 +151,19 @@ function departure(facts: MembershipFacts): MembershipStep | undefined {
   return undefined;
 }
 
-/** A dead voter is removed when there is a replacement; until then it may still return. */
+/**
+ * A dead voter is removed when there is a replacement, or when another voter must go and cannot while the dead one
+ * counts. Until then it may still return.
+ */
 function replacement(facts: MembershipFacts): MembershipStep | undefined {
   const dead = facts.members.find(
     (member) => !member.learner && nodeOf(member, facts.nodes)?.id !== facts.self && isDead(facts, member),
   );
   if (dead === undefined) return undefined;
-  if (candidates(facts).length === 0) return undefined;
+  const isInTheWay = facts.members.some(
+    (member) => !member.learner && reasonToGo(facts, member.name) !== undefined && !staysSafe(facts, member),
+  );
+  if (candidates(facts).length === 0 && !isInTheWay) return undefined;
   if (!staysSafe(facts, dead)) return { kind: 'wait', for: 'a majority that answers' };
   return { kind: 'remove', member: dead, why: `dead for ${Math.round(facts.graceMs / 1000)} s` };
 }
