@@ -50,6 +50,15 @@ test('frequent progress reports are throttled', async () => {
   assert.deepEqual(kinds(events), ['started', 'progress', 'finished']);
 });
 
+test('the last report before a long step is not lost to the throttle', { timeout: 60_000 }, async () => {
+  const { events, progress } = recorder(20);
+  await progress.step('packages', async (report) => {
+    for (const detail of ['running a hook', 'unpacking htop', 'making the initramfs']) report(detail);
+    while (events.at(-1).detail !== 'making the initramfs') await delay(5);
+  });
+  assert.equal(events.filter(({ detail }) => detail === 'making the initramfs').length, 1);
+});
+
 test('a failing stage emits an event, and its error is passed on unchanged', async () => {
   const { events, progress } = recorder();
   const error = new Error('no more');

@@ -43,7 +43,8 @@ export type BuildEvent =
 /**
  * The stages of a build as events.
  *
- * @param everyMs the least time between two `progress` events of one stage; earlier ones are omitted
+ * @param everyMs the least time between two `progress` events of one stage. Of those that come sooner, the last
+ *   follows when that time is over: it may name a step that takes minutes.
  */
 export function eventProgress(emit: (event: BuildEvent) => void, everyMs = 500): Progress {
   return {
@@ -51,14 +52,22 @@ export function eventProgress(emit: (event: BuildEvent) => void, everyMs = 500):
       const startMs = clock.monotonicMs();
       const seconds = () => Math.round(clock.monotonicMs() - startMs) / 1000;
       let nextMs = 0;
+      let held: BuildEvent | undefined;
+      const release = () => {
+        if (held === undefined || clock.monotonicMs() < nextMs) return;
+        nextMs = clock.monotonicMs() + everyMs;
+        emit(held);
+        held = undefined;
+      };
       emit({ event: 'started', stage });
+      const stopReleasing = clock.every(Math.max(everyMs, 1), release);
       try {
         const result = await work((detail) => {
-          const nowMs = clock.monotonicMs();
-          if (nowMs < nextMs) return;
-          nextMs = nowMs + everyMs;
-          if (typeof detail === 'string') emit({ event: 'progress', stage, detail });
-          else emit({ event: 'progress', stage, bytes: detail.done, totalBytes: detail.total });
+          held =
+            typeof detail === 'string'
+              ? { event: 'progress', stage, detail }
+              : { event: 'progress', stage, bytes: detail.done, totalBytes: detail.total };
+          release();
         });
         const said = outcome?.(result);
         emit({
@@ -71,6 +80,8 @@ export function eventProgress(emit: (event: BuildEvent) => void, everyMs = 500):
       } catch (error) {
         emit({ event: 'failed', stage, seconds: seconds() });
         throw error;
+      } finally {
+        stopReleasing();
       }
     },
   };
