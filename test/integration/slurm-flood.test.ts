@@ -21,7 +21,7 @@ const MEMORY_MB = 200;
 const [ARRAYS, TASKS] = [11, 1_000];
 
 test('each job of a flood from all nodes runs once, and a full queue refuses more', {
-  skip: depth('more submissions than slurmctld can take, and a full queue', 6),
+  skip: depth('more submissions than slurmctld can take, and a full queue', 5),
 }, async (t) => {
   const { cluster, end } = await slurmCluster('cosslurmflood', '10.99.0.0/16');
   t.after(end);
