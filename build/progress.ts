@@ -10,6 +10,7 @@ import {
   ProcessOutput,
 } from 'listr2';
 import { humanSize } from './definition/size.ts';
+import { clock } from './host.ts';
 
 /** What a step is at: words, or how many of all its bytes are done. */
 export type Detail = string | { readonly done: number; readonly total: number };
@@ -61,11 +62,11 @@ export async function showSteps<T>(
       add({
         title,
         task: async (_, row) => {
-          const timer = setInterval(() => {
+          const stopShowing = clock.every(everyMs, () => {
             if (text !== (row[shownIn] ?? title)) row[shownIn] = text;
-          }, everyMs);
+          });
           const result = await Promise.race([ended.promise, over.promise]);
-          clearInterval(timer);
+          stopShowing();
           // The row keeps what it was at; the error itself is for whoever called.
           if (result === undefined) throw new Error(text);
           row.title = result;

@@ -1,11 +1,13 @@
 /** What /proc says, seen from outside of the rig. A process may end at any moment: nothing here throws for it. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import * as path from 'node:path';
 import type { MachineProcess } from '../machines.ts';
 
-/** Direct children of a process; see proc_pid_task(5), `children`. */
+/** Direct children of a process, of all its threads; see proc_pid_task(5), `children`. */
 export function childrenOf(pid: number): number[] {
-  return textOf(`/proc/${pid}/task/${pid}/children`).split(' ').filter(Boolean).map(Number);
+  return globSync(`/proc/${pid}/task/*`).flatMap((task) =>
+    textOf(`${task}/children`).split(' ').filter(Boolean).map(Number),
+  );
 }
 
 /** All that runs in the pid namespace of a process, but for that process. Zombies are left out. */
