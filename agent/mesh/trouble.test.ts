@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, test } from 'node:test';
+import { depth } from '../../test/depth.ts';
 import { knownCard, link } from './testing/cards.ts';
 import { inNamespaces, type Machine, type RunningNode, twoMachines } from './testing/namespaces.ts';
 
@@ -10,7 +11,9 @@ const SEED = '33'.repeat(32);
 const has = (code: string) => (node: RunningNode) => node.last.codes.includes(code);
 const isReady = ({ last }: RunningNode) => last.mesh?.ready === true && last.codes.length === 0;
 
-inNamespaces(import.meta.filename, () => {
+inNamespaces(import.meta.filename, troubles, depth('what keeps the mesh of one machine from starting', 1));
+
+function troubles() {
   let machine: Machine;
   let node: RunningNode | undefined;
 
@@ -136,4 +139,4 @@ inNamespaces(import.meta.filename, () => {
     const real = () => readFileSync(`${machine.folder}/real`, 'utf8');
     await node.until('names', () => /me\.clusteros\.internal\n[\s\S]*x\n$/.test(real()));
   });
-});
+}

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { run, tryRun } from '../../build/host.ts';
+import { depth } from '../depth.ts';
 import { cacheEnvironment, cli, lastEvent, testImage } from '../images.ts';
 import { deadMirror, emptyMirror, portalMirror, silentMirror } from '../mirrors.ts';
 import { type Ended, runCommand } from '../running.ts';
@@ -119,7 +120,8 @@ describe('bad input', () => {
       ['has nothing', emptyMirror, /returned HTTP 404/],
       ['is a log-in page', portalMirror, /is not a Release file/],
     ] as const) {
-      test(`that ${sentence} gives one error within seconds, which names the setting`, async () => {
+      const skip = start === silentMirror && depth('a mirror that is silent for the whole limit', 1);
+      test(`that ${sentence} gives one error within seconds, which names the setting`, { skip }, async () => {
         const mirror = await start();
         try {
           const ended = await clusteros(['image', '--output', output, '--mirror', mirror.url]);

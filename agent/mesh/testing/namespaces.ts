@@ -17,12 +17,12 @@ const DEADLINE_MS = 60_000;
  * Run the tests of a file in network, mount and process namespaces of their own, all of which end with them. The
  * file is run twice: from outside it holds one test, which runs it inside.
  */
-export function inNamespaces(file: string, define: () => void): void {
+export function inNamespaces(file: string, define: () => void, skip: string | false = false): void {
   if (process.env[MARK] !== undefined) {
     define();
     return;
   }
-  test(`in namespaces: ${path.basename(file)}`, { timeout: 8 * DEADLINE_MS }, () => {
+  test(`in namespaces: ${path.basename(file)}`, { skip, timeout: 8 * DEADLINE_MS }, () => {
     const words = '--net --mount --pid --fork --kill-child --mount-proc'.split(' ');
     const { NODE_TEST_CONTEXT: _, ...env } = process.env;
     const { status, stdout, stderr } = spawnSync('unshare', [...words, process.execPath, file], {

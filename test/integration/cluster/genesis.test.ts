@@ -151,7 +151,9 @@ test('two clusters without an expected size merge unless both hold data', {
   });
 });
 
-test('without any beacon, NODE_BOOTSTRAP begins a cluster and NODE_JOIN finds it', async (t) => {
+test('without any beacon, NODE_BOOTSTRAP begins a cluster and NODE_JOIN finds it', {
+  skip: depth('a cluster without beacons', 1),
+}, async (t) => {
   await withCluster(t, { hosts: 0, seed: { key: newKey() } }, async (cluster) => {
     const linkOf = (n: number) => [{ network: 'lan', address: `10.99.0.${n}/16`, multicast: false }];
     const joining = await cluster.add({ links: linkOf(2), environment: { NODE_JOIN: '10.99.0.1' } });

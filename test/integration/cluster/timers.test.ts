@@ -8,11 +8,14 @@ import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 /** A busy machine may have made them slower still. */
 const isSlow = (step = USUAL) => compareSteps(step, 'slow') >= 0;
 
-test('slower timers of one voter apply to all, one etcd at a time, without losing writes', async (t) => {
+test('slower timers of one voter apply to all, one etcd at a time, without losing writes', {
+  skip: depth('timers that an operator changes while the cluster writes', 2),
+}, async (t) => {
   await withCluster(
     t,
     { hosts: 3, timers: 'as-set', seed: { key: newKey(), nodeYaml: 'consensus: { expect: 3 }' } },

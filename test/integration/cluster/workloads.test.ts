@@ -11,6 +11,7 @@ import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
 const NODE_YAML = `consensus: { expect: 3 }
 labels: { rack: 7 }
@@ -18,7 +19,9 @@ workloads: { page: { where: "!retired" } }
 `;
 const MOVE = { timeoutMs: 150_000 };
 
-test('a role follows moves and labels, and stops when no node may hold it', async (t) => {
+test('a role follows moves and labels, and stops when no node may hold it', {
+  skip: depth('a role that follows moves and labels', 1),
+}, async (t) => {
   await withCluster(t, { hosts: 3, seed: { key: newKey(), nodeYaml: NODE_YAML } }, async ({ machines }) => {
     await formCluster(machines);
     const fencing = await watchFencing(machines);
