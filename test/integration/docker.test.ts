@@ -1,4 +1,4 @@
-// needs: images, cpu 1.4, memory 3 GiB, deadlines
+// needs: images, cpu 1.2, memory 3 GiB, deadlines
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,12 +15,12 @@ import { assertConfined } from '../cluster/systemd/confined.ts';
 import { liveThrough } from '../cluster/systemd/life.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
-import { depth } from '../depth.ts';
+import { depth, howMany } from '../depth.ts';
 import { type TestEngine, testEngine } from '../docker/engine.ts';
 import { cli, olderImage, type TestImage, testImage } from '../images.ts';
 
 const NAME = 'costest';
-const NODES = 5;
+const NODES = howMany(3, 5, 'a quick cluster of five nodes', 1);
 const SUBNET = '10.90.0.0/16';
 /** Five nodes start on two processors that others use too. */
 const UP_LIMIT_S = 420;
@@ -29,7 +29,7 @@ const LIMIT_MS = 240_000;
 const IN_TIME = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
 /** The same scenarios run in network namespaces, where machines start in a second. */
 const OLDER = depth('a container of debian-12', 3);
-const ALL_CHECKS = depth('all 56 checks of cluster test', 3);
+const ALL_CHECKS = depth('all 56 checks of cluster test, and one that fails', 4);
 const FAULTS = depth('five containers cut off, with another address, crashed and wiped', 6);
 
 interface NodeView {
@@ -99,7 +99,7 @@ describe('the quick cluster under Docker', () => {
     await clusteros('clean');
   });
 
-  test('one command starts a cluster of five nodes', async () => {
+  test(`one command starts a cluster of ${NODES} nodes`, async () => {
     const machine = mountsOfMachine();
     const document = await clusteros(
       ...['up', '--nodes', String(NODES), '--image', image.image, '--subnet', SUBNET],
@@ -135,7 +135,7 @@ describe('the quick cluster under Docker', () => {
   test('no unit fails, and the nodes reach each other over the mesh by name', async () => {
     const node2 = cluster.machine('node2');
     assert.equal((await node2.must(['systemctl', 'is-system-running'])).trim(), 'running');
-    const ping = ['ping', '-c', '1', '-W', '5', 'node4.clusteros.internal'];
+    const ping = ['ping', '-c', '1', '-W', '5', 'node3.clusteros.internal'];
     assert.match(await node2.must(ping), /10\.42\./);
     assert.equal((await node2.must(['cat', '/proc/1/comm'])).trim(), 'systemd');
   });
@@ -201,7 +201,7 @@ describe('the quick cluster under Docker', () => {
     });
   });
 
-  test('cluster test fails for a stopped node, and says how to start it', async (t) => {
+  test('cluster test fails for a stopped node, and says how to start it', { skip: ALL_CHECKS }, async (t) => {
     await scenario(t, async () => {
       await clusteros('stop', 'node5');
       assert.equal((await views()).find(({ name }) => name === 'node5')?.state, 'exited');

@@ -1,7 +1,7 @@
 // needs: images, cpu 1.2, memory 1.5 GiB
 /** What is known to differ on Ubuntu, on Debian 13 (build/definition/test-profiles.ts), by the ordinary commands. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -36,7 +36,11 @@ const ON_26_04: Probes = {
   'sudo wg show all listen-port | wc -l': '1',
 };
 
-test('an image like Ubuntu 24.04 boots, lets SSH in and runs a job', (t) => probe(t, 'like-24.04', ON_24_04));
+/** An emulated machine that finds its timers restarts etcd at each step. The one like 26.04 is left to do so. */
+const PINNED = 'node:\n  consensus:\n    timers: slowest\n';
+
+test('an image like Ubuntu 24.04 boots, lets SSH in and runs a job', (t) =>
+  probe(t, 'like-24.04', ON_24_04, PINNED));
 
 test(
   'an image like Ubuntu 26.04 boots, lets SSH in and runs a job',
@@ -61,9 +65,10 @@ test('a disc like Ubuntu 26.04 starts the installer', {
   }
 });
 
-async function probe(t: TestContext, profile: string, probes: Probes): Promise<void> {
+async function probe(t: TestContext, profile: string, probes: Probes, settings = ''): Promise<void> {
   const cwd = scratch(t);
   await run(cli('init'), { cwd });
+  appendFileSync(path.join(cwd, 'cluster.yaml'), settings);
   const { image } = await build(profile, 'qcow2', cwd);
   const script = `${Object.keys(probes).join('; ')}; true`;
   const boot = cli('boot', '--image', image, '--run', script);

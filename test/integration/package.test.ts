@@ -40,7 +40,9 @@ async function stateOf(top: string): Promise<string> {
   return createHash('sha256').update(listing).digest('hex');
 }
 
-describe('the tarball, installed in a project without install scripts', async () => {
+const AS_TARBALL = depth('the tarball, installed in a project', 1);
+
+describe('the tarball, installed in a project without install scripts', { skip: AS_TARBALL }, async () => {
   const project = path.join(folder, 'my lab');
   const modules = path.join(project, 'node_modules');
   const root = path.join(modules, 'clusteros');

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { run } from '../../build/host.ts';
+import { depth } from '../depth.ts';
 import { cacheEnvironment, cli, eventsIn, lastEvent } from '../images.ts';
 import { deadMirror } from '../mirrors.ts';
 import { type Ended, runCommand } from '../running.ts';
@@ -114,7 +115,9 @@ describe('a build that is signed', () => {
     assert.match(wrong.stdout, /FAILED {3}signature .*it was made with the key/);
   });
 
-  test('and then damaged is detected with its own exit code, and rebuilt by the next build', async () => {
+  test('and then damaged is detected with its own exit code, and rebuilt by the next build', {
+    skip: depth('each file of a signed build damaged, and built again', 1),
+  }, async () => {
     const sbom = at(`${ARTIFACT}.tar.spdx.json`);
     const before = readFileSync(sbom);
     for (const name of [`${ARTIFACT}.tar`, `${ARTIFACT}.tar.spdx.json`, 'manifest.json', 'SHA256SUMS']) {

@@ -19,7 +19,9 @@ const NODE_YAML = 'consensus: { expect: 3 }\nexpose: { page: 443 }\n';
 const CA = '/tmp/clusteros.crt';
 const SOON = { deadlineMs: 60_000, everyMs: 250 };
 
-test('the page is reached through every node, also after its holder lost power', async (t) => {
+test('the page is reached through every node, also after its holder lost power', {
+  skip: depth('the page through every node, while its holder dies', 1),
+}, async (t) => {
   await withCluster(t, { hosts: 3, seed: { key: newKey(), nodeYaml: NODE_YAML } }, async ({ machines }) => {
     await formCluster(machines);
     const holder = await holderOf(machines);

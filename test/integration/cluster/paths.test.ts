@@ -4,8 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formCluster, newKey } from '../../cluster/forming.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
+import { depth } from '../../depth.ts';
 
-test('two machines on an IPv6-only LAN form one cluster', async (t) => {
+test('two machines on an IPv6-only LAN form one cluster', {
+  skip: depth('a LAN with IPv6 only', 1),
+}, async (t) => {
   await withCluster(t, { hosts: 0, seed: { key: newKey() } }, async (cluster) => {
     for (const number of [1, 2]) {
       const machine = await cluster.add({ links: [{ network: 'lan' }] });
