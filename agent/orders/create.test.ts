@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { loadJoins } from '../admission/joins.ts';
 import type { LabelChanges } from '../config/labels.ts';
 import { makeCard } from '../discovery/card.ts';
@@ -11,7 +12,7 @@ import { type Identity, identityFromSeed } from '../identity/identity.ts';
 import { wireguardKeys } from '../identity/keys.ts';
 import type { Card } from '../records/card.ts';
 import { KEYS } from '../records/keys.ts';
-import type { RegisteredNode } from '../registry/registry.ts';
+import type { RegisteredNode, Registry } from '../registry/registry.ts';
 import { createMemoryEtcd } from '../testing/memory-etcd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { IDS, sampleCard, sampleSnapshot } from '../testing/snapshot.ts';
@@ -36,6 +37,8 @@ function station(
   const { paths, put } = makeSandbox(t);
   put('state/identity.json', '{}');
   const etcd = createMemoryEtcd();
+  for (const { id, ...record } of nodes) void etcd.put(KEYS.node(id), JSON.stringify(record));
+  void etcd.put(KEYS.evicted(FOUR[3]?.id ?? ''), '{}');
   const world = sampleSnapshot();
   const told: unknown[] = [];
   const operations = createOperations({
@@ -45,7 +48,7 @@ function station(
     clusterKey: () => Buffer.alloc(32, 1),
     consensus: () => world.consensus && { ...world.consensus, ...consensus },
     quorumMs: () => 1_000,
-    registry: () => world.registry && { ...world.registry, nodes, evicted: [FOUR[3]?.id ?? ''] },
+    registry: () => world.registry,
     reachedRotation: () => undefined,
     meshRange: () => '10.42.0.0/16',
     now: () => new Date(0),
@@ -101,6 +104,7 @@ test("a node is evicted right after it has died as etcd's leader", async (t) => 
 
 test('without a quorum, only commands that do not need the cluster work', async (t) => {
   const { operations, etcd, told, paths } = station(t, { quorum: false });
+  const before = etcd.keys();
   for (const act of [
     () => operations.createToken({ ttlSeconds: 60, uses: 1 }),
     () => operations.listTokens(),
@@ -109,7 +113,7 @@ test('without a quorum, only commands that do not need the cluster work', async 
   ]) {
     await assert.rejects(act, { code: 'cluster.not-now', exit: 'notDone' });
   }
-  assert.deepEqual(etcd.keys(), []);
+  assert.deepEqual(etcd.keys(), before);
   await operations.join('192.0.2.7');
   await operations.reset();
   assert.deepEqual(told, [['192.0.2.7'], 'come back', 'reset']);
@@ -133,6 +137,28 @@ test('a rotation is sealed for every registered node but the evicted one', async
       .sort(),
   );
   await assert.rejects(operations.rotateKey(), { code: 'rotation.under-way' });
+});
+
+test('a rotation goes by etcd, whether the copy of the registry is old or missing', async (t) => {
+  const old = { ...sampleSnapshot().registry, nodes: FOUR.map((it, at) => registered(it, at)), evicted: [] };
+  for (const copy of [old, undefined]) {
+    const { operations } = station(t, {}, undefined, { registry: () => copy });
+    assert.match((await operations.rotateKey()).done, /on 3 nodes$/);
+  }
+});
+
+test('commands that read the copy of the registry wait for the first one', async (t) => {
+  let copy: Registry | undefined;
+  const home = { showHome: async () => copy !== undefined, moveHome: async () => copy !== undefined };
+  const { operations } = station(t, {}, [], { registry: () => copy, home, quorumMs: () => 60_000 });
+  const answers = Promise.all([operations.showHome(), operations.moveHome(), operations.listAccounts()]);
+  await setImmediate();
+  copy = sampleSnapshot().registry;
+  const [shown, moved, accounts] = await answers;
+  assert.deepEqual([shown, moved, accounts.users], [true, true, []]);
+
+  const outside = station(t, { genesis: undefined }, [], { registry: () => undefined, quorumMs: () => 1e9 });
+  await assert.rejects(outside.operations.listAccounts(), { code: 'cluster.not-now' });
 });
 
 test('an unsigned mesh key gets no copy of the new key', async (t) => {

@@ -11,6 +11,7 @@ import { AgentError, expected } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import { KEYS } from '../records/keys.ts';
+import { registryOf } from '../registry/reduce.ts';
 import type { RegisteredNode, Registry } from '../registry/registry.ts';
 import { allowOlder } from '../replica/allow-older.ts';
 import type { HomeOrders } from '../workloads/home/orders.ts';
@@ -60,7 +61,6 @@ interface OperationDeps {
 }
 
 const LOOK_MS = 250;
-const NOT_READ = "this node has not read the cluster's registry yet";
 
 /** Implements the commands of the API. Those that need the cluster first wait shortly for a quorum. */
 export function createOperations(deps: OperationDeps): Operations {
@@ -75,8 +75,14 @@ export function createOperations(deps: OperationDeps): Operations {
   return {
     ...deps.slurm,
     ...deps.k3s,
-    showHome: deps.home.showHome,
-    moveHome: withQuorum(deps.home.moveHome),
+    showHome: async () => {
+      await awaitRegistry(deps);
+      return deps.home.showHome();
+    },
+    moveHome: withQuorum(async (to, copy) => {
+      await needRegistry(deps);
+      return deps.home.moveHome(to, copy);
+    }),
     restoreKubernetes: withQuorum(deps.k3s.restoreKubernetes),
     join: async (address) => {
       deps.joinsChanged(await addJoin(deps.paths.state, address));
@@ -108,9 +114,8 @@ export function createOperations(deps: OperationDeps): Operations {
     removeImages: withQuorum(images.removeImages),
     listImages: withQuorum(images.listImages),
     listAccounts: async () => {
-      const registry = deps.registry();
-      if (registry === undefined) throw notNow(NOT_READ);
-      return viewOf(registry.accounts ?? { users: [], groups: [] }, deps.accounts.isShared());
+      const { accounts = { users: [], groups: [] } } = await needRegistry(deps);
+      return viewOf(accounts, deps.accounts.isShared());
     },
     changeAccounts: withQuorum(createAccountOrders({ etcd: deps.etcd, ...deps.accounts })),
     moveRole: withQuorum((role, node) => moveRole({ ...deps, clock }, role, node)),
@@ -139,9 +144,13 @@ async function rotateKey(deps: OperationDeps): Promise<Done> {
   const { etcd, meshRange, random, now, reachedRotation: reached } = deps;
   const key = deps.clusterKey();
   if (key === undefined) throw notNow('this node holds no cluster key');
-  const { nodes = [], evicted = [] } = deps.registry() ?? {};
+  // Not this node's copy: after a restart of etcd it may lack an eviction or a node.
+  const found = await Promise.all(
+    [KEYS.node(''), KEYS.evicted('')].map((prefix) => etcd.range(prefix, { prefix: true })),
+  );
+  const { nodes, evicted } = registryOf(found.flatMap(({ kvs }) => kvs)).registry;
   const recipients = recipientsOf(nodes, evicted, meshRange());
-  if (recipients.length === 0) throw notNow(NOT_READ);
+  if (recipients.length === 0) throw notNow('no node has registered in the cluster yet');
   const { rotation, endedTokens } = await beginRotation(etcd, recipients, key, random, now(), {
     reached: reached(),
   });
@@ -189,6 +198,25 @@ async function awaitQuorum({ etcd, consensus, quorumMs }: OperationDeps): Promis
     }
     await clock.pause(LOOK_MS);
   }
+}
+
+/** An agent that has just started knows of the quorum before it has its copy of the registry. */
+async function awaitRegistry({
+  registry,
+  consensus,
+  quorumMs,
+}: OperationDeps): Promise<Registry | undefined> {
+  const endMs = clock.monotonicMs() + quorumMs();
+  while (registry() === undefined && consensus()?.genesis !== undefined && clock.monotonicMs() < endMs)
+    await clock.pause(LOOK_MS);
+  return registry();
+}
+
+/** @throws AgentError `cluster.not-now` */
+async function needRegistry(deps: OperationDeps): Promise<Registry> {
+  const registry = await awaitRegistry(deps);
+  if (registry === undefined) throw notNow("this node has not read the cluster's registry yet");
+  return registry;
 }
 
 /** A recovery creates a second cluster: beside a working one it would only split it. */
