@@ -1,3 +1,4 @@
+// needs: loops
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -8,7 +9,7 @@ import { createProgram } from '../cli/program.ts';
 import { AgentError } from '../errors.ts';
 import { unfinishedMark } from '../media/write.ts';
 import { makeSandbox, type Sandbox } from '../testing/sandbox.ts';
-import { type Loop, liveFolder, loopDisk, type Undo, undoing } from './testing/system.ts';
+import { type Loop, liveFolder, loopDisk, sparseFile, type Undo, undoing } from './testing/system.ts';
 
 const GB = 1e9;
 const MIB = 1024 * 1024;
@@ -218,14 +219,13 @@ for (const [what, exchange, evidence] of [
 ] as const) {
   test(`a disk that ${what} during the question is not written`, NEEDS, async (t) => {
     const { undo, sandbox, folder, source } = prepare(t, 'after: wait\n');
-    const [one, two] = [loopDisk(undo, folder, 8 * GB), loopDisk(undo, folder, 8 * GB)];
-    exchange(two.file);
-    execFileSync('losetup', ['--detach', two.path]);
-    const blocks = () => spawnSync('du', ['--block-size=1', two.file], { encoding: 'utf8' }).stdout;
+    const [one, two] = [loopDisk(undo, folder, 8 * GB), sparseFile(folder, 8 * GB)];
+    exchange(two);
+    const blocks = () => spawnSync('du', ['--block-size=1', two], { encoding: 'utf8' }).stdout;
     const before = blocks();
     const meanwhile = () => {
       execFileSync('losetup', ['--detach', one.path]);
-      execFileSync('losetup', [one.path, two.file]);
+      execFileSync('losetup', [one.path, two]);
     };
     const { error } = await install(sandbox, source, [one], { typed: ['yes'], meanwhile });
     assert.equal(error?.code, 'install.exchanged', String(error));

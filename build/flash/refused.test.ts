@@ -1,3 +1,4 @@
+// needs: loops
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import * as path from 'node:path';

@@ -27,6 +27,8 @@ export interface Needs {
   readonly heavy: boolean;
   /** Its programs have timers that run out when they get no processor: nothing heavy runs beside it. */
   readonly deadlines: boolean;
+  /** It attaches loop devices, whose numbers all share: one such file runs at a time. */
+  readonly loops?: boolean;
 }
 
 export interface TestFile extends Needs {
@@ -53,13 +55,13 @@ export function needsIn(file: string, text: string): Needs {
   for (const word of line.split(',').map((each) => each.trim())) {
     const [, cpu] = /^cpu (\d+(?:\.\d+)?)$/.exec(word) ?? [];
     const [, memory, unit] = /^memory (\d+(?:\.\d+)?) (MiB|GiB)$/.exec(word) ?? [];
-    if (['images', 'heavy', 'deadlines'].includes(word)) needs = { ...needs, [word]: true };
+    if (['images', 'heavy', 'deadlines', 'loops'].includes(word)) needs = { ...needs, [word]: true };
     else if (cpu !== undefined) needs = { ...needs, cpu: Number(cpu) };
     else if (memory !== undefined)
       needs = { ...needs, memoryMiB: Number(memory) * (unit === 'GiB' ? 1024 : 1) };
     else
       throw new Error(
-        `${file}: "needs: ${word}" is unknown; write images, heavy, deadlines, cpu N or memory N GiB`,
+        `${file}: "needs: ${word}" is unknown; write images, heavy, deadlines, loops, cpu N or memory N GiB`,
       );
   }
   return { ...needs, heavy: needs.heavy || (needs.images && !needs.deadlines) };
@@ -100,6 +102,6 @@ export function collectNamed(root: string, files: readonly string[]): TestFile[]
 function describeFile(root: string, file: string, kind: Kind): TestFile {
   const needs = needsIn(file, readFileSync(path.join(root, file), 'utf8'));
   const deadlines = needs.deadlines || kind === 'cluster';
-  const quiet = kind === 'unit' && !deadlines && !needs.heavy && isQuiet(root, file);
+  const quiet = kind === 'unit' && !deadlines && !needs.heavy && !needs.loops && isQuiet(root, file);
   return { file, kind, ...needs, deadlines, quiet };
 }

@@ -105,3 +105,13 @@ test('a scenario with deadlines never runs beside an emulated machine or a build
   assert.equal(nextJob([both, scenario], [], CAPACITY, true), both);
   assert.equal(nextJob([scenario], [scenario, unit], CAPACITY, true), scenario);
 });
+
+test('files that attach loop devices run one at a time', () => {
+  const [first, second, other] = [
+    job('first', { loops: true }),
+    job('second', { loops: true }),
+    job('other'),
+  ];
+  assert.equal(nextJob([second, other], [first], CAPACITY, true), other);
+  assert.equal(nextJob([second], [other], CAPACITY, true), second);
+});

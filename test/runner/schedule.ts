@@ -94,8 +94,9 @@ export function nextJob(
   const slack = 1e-9;
   const fits = (job: Job, cpu: number) =>
     (job.cpu <= cpu + slack && job.memoryMiB <= memoryMiB) || running.length === 0;
-  const runs = (what: 'heavy' | 'deadlines') => running.some((job) => job[what]);
-  const isClear = ({ heavy, deadlines }: Job) =>
+  const runs = (what: 'heavy' | 'deadlines' | 'loops') => running.some((job) => job[what]);
+  const isClear = ({ heavy, deadlines, loops }: Job) =>
+    !(loops && runs('loops')) &&
     !(heavy && runs('deadlines')) &&
     !(deadlines && (runs('heavy') || (!heavy && waiting.some((job) => job.heavy))));
   const ready = waiting.filter((job) => (imagesMade || !job.images) && isClear(job));

@@ -58,12 +58,17 @@ export function undoing(t: TestContext): Undo {
   return (step) => void steps.push(step);
 }
 
-/** A sparse disk. */
-export function loopDisk(undo: Undo, parent: string, size: number, sector = 512): Loop {
+export function sparseFile(parent: string, size: number): string {
   const file = path.join(parent, `disk-${randomBytes(4).toString('hex')}`);
   const fd = openSync(file, 'w');
   ftruncateSync(fd, size);
   closeSync(fd);
+  return file;
+}
+
+/** A sparse disk. It must still be attached when the test ends: a freed number may be another file's by then. */
+export function loopDisk(undo: Undo, parent: string, size: number, sector = 512): Loop {
+  const file = sparseFile(parent, size);
   const argv = ['--find', '--show', '--sector-size', String(sector), file];
   const device = execFileSync('losetup', argv, { encoding: 'utf8' }).trim();
   undo(['losetup', '--detach', device]);

@@ -1,3 +1,4 @@
+// needs: loops
 import assert from 'node:assert/strict';
 import { mkdirSync, statSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
