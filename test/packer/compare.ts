@@ -56,7 +56,7 @@ export async function differences(one: Tree, other: Tree): Promise<string[]> {
     if (there === undefined) found.push(`< ${path}`);
     else if (here === undefined) found.push(`> ${path}`);
     else if (headOf(here) !== headOf(there)) found.push(`! ${path}: ${headOf(here)}, ${headOf(there)}`);
-    else if (here.kind === 'file' && (await digest(here)) !== (await digest(there)))
+    else if (here.kind === 'file' && (await digest(path, here)) !== (await digest(path, there)))
       found.push(`! ${path}: bytes`);
   }
   return found;
@@ -72,9 +72,13 @@ async function describe(node: TreeNode | undefined): Promise<string> {
   return `${node.mode.toString(8)} ${node.uid}:${node.gid} ${(await bytesOf(node)).toString('utf8')}`;
 }
 
-async function digest(node: TreeNode): Promise<string> {
+/** Their lines stand in the order in which the packages were installed. */
+const ANY_ORDER = /^var\/lib\/(dpkg\/triggers\/File|ucf\/(hashfile|registry))$/;
+
+async function digest(path: string, node: TreeNode): Promise<string> {
+  const bytes = await bytesOf(node);
   return createHash('sha256')
-    .update(await bytesOf(node))
+    .update(ANY_ORDER.test(path) ? bytes.toString().split('\n').sort().join('\n') : bytes)
     .digest('hex');
 }
 

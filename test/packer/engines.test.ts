@@ -32,9 +32,10 @@ const { signal } = new AbortController();
  */
 const MAY_DIFFER = [
   /^! etc\/(passwd|shadow|group|gshadow): bytes$/,
-  /^! (usr\/bin\/ssh-agent|var\/lib\/(etcd|munge|prometheus)|(etc|var\/log)\/munge): \w+ \d+ \d+:\d+, \w+ \d+ \d+:\d+$/,
+  /^! (usr\/bin\/ssh-agent|etc\/chrony\/chrony\.keys|var\/lib\/(chrony|etcd|munge|prometheus)|(etc|var\/log)\/munge): \w+ \d+ \d+:\d+, \w+ \d+ \d+:\d+$/,
   /^! var\/lib\/dpkg\/info\/[\w.+:-]+\.list: bytes$/,
   /^! var\/lib\/apt\/extended_states: bytes$/,
+  /^! var\/lib\/ucf\/(hashfile|registry)\.\d: bytes$/,
   /^! boot\/initrd\.img-[\w.+-]+: bytes$/,
   /^< (initrd\.img|vmlinuz)\.old$/,
   // Of the base image's own; the assembly writes another over them. A disk's fstab is not exported.

@@ -14,7 +14,7 @@ const WHOLE: readonly Deep[] = [
   {
     file: 'test/packer/engines.test.ts',
     what: 'an image by Packer, compared with the usual one',
-    minutes: 45,
+    minutes: 15,
   },
   {
     file: 'test/packer/cloud-image.test.ts',
