@@ -10,6 +10,9 @@ import { cardOf, identityOf, keyOf, RANGE, signedOf } from './testing/peers.ts';
 
 const ROUNDS = howMany(10_000, 100_000, '100,000 fuzz rounds of beacons, cards and requests', 1);
 
+/** A reason, and for a card that cannot be read both versions. */
+const SHORT = /^.{1,119}?( \(written by agent [\w.+:~-]{1,64}, read by agent [\w.+-]+\))?$/s;
+
 const NASTY = [
   '\0',
   '\xff',
@@ -75,7 +78,7 @@ test(`${ROUNDS} damaged cards are all refused, with and without their MAC`, () =
       value = { ...signed, body: mutate(Buffer.from(signed.body), random).toString('latin1') };
     }
     const { known, refused } = verifyCard(value, { keys, range: RANGE });
-    if (refused) assert.ok(refused.reason.length < 120, `round ${round}`);
+    if (refused) assert.match(refused.reason, SHORT, `round ${round}`);
     // The base64 may be spelt in another way; what it says is the same.
     else assert.equal(known.card.id, identityOf(1).id, `round ${round}`);
   }
@@ -88,7 +91,7 @@ test(`${ROUNDS} damaged card texts are refused with a short reason, or are still
   for (let round = 0; round < ROUNDS; round += 1) {
     const parsed = parseCard(mutate(bytes, random), RANGE);
     if (parsed.refused) {
-      assert.ok(parsed.refused.reason.length < 120, `round ${round}`);
+      assert.match(parsed.refused.reason, SHORT, `round ${round}`);
       refused += 1;
     } else assert.ok(parsed.card.meshAddress.startsWith('10.42.'), `round ${round}`);
   }
