@@ -3,9 +3,9 @@ import * as z from 'zod';
 import type { EtcdClient, Op } from '../etcd/types.ts';
 import { files } from '../host.ts';
 import { readRecord } from '../own-record.ts';
-import { KEYS, PREFIX } from '../records/keys.ts';
+import { KEYS } from '../records/keys.ts';
 import { ACCOUNT_IDS, nextAccountId } from '../records/records.ts';
-import { registryOf } from '../registry/reduce.ts';
+import { readRegistry } from '../registry/read.ts';
 import type { Accounts } from '../registry/registry.ts';
 
 /** On this node's own disk: a recovery may restore older data to etcd, but not this file. */
@@ -43,7 +43,7 @@ export async function carryAccounts(
   state: string,
 ): Promise<readonly string[]> {
   const kept = await readRecord(fileIn(state), LIMIT, schema);
-  const { accounts } = registryOf((await etcd.range(PREFIX, { prefix: true })).kvs).registry;
+  const { accounts } = await readRegistry(etcd);
   const known = Math.max(kept?.nextId ?? 0, accounts?.nextId ?? 0);
   if (known === 0) return [];
   const nextId = Math.min(known + UNSEEN, ACCOUNT_IDS.last + 1);

@@ -8,8 +8,7 @@ import type { KnownCard } from '../engine/resources.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import type { Identity } from '../identity/identity.ts';
 import { wireguardKeys } from '../identity/keys.ts';
-import { PREFIX } from '../records/keys.ts';
-import { registryOf } from '../registry/reduce.ts';
+import { readRegistry } from '../registry/read.ts';
 import { recipientsOf } from './create.ts';
 
 interface RecoveredDeps {
@@ -79,7 +78,7 @@ async function recipientsIn(
   etcd: Pick<EtcdClient, 'range'>,
   { identity, cards, meshRange }: RecoveredDeps,
 ): Promise<readonly Recipient[]> {
-  const { registry } = registryOf((await etcd.range(PREFIX, { prefix: true })).kvs);
+  const registry = await readRegistry(etcd);
   const later = cards.filter(({ card }) => !registry.evicted.includes(card.id));
   const self = { id: identity.id, meshKey: wireguardKeys(identity.seed).publicKey.toString('base64') };
   const all = [

@@ -11,7 +11,7 @@ import { AgentError, expected } from '../errors.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { clock } from '../host.ts';
 import { KEYS } from '../records/keys.ts';
-import { registryOf } from '../registry/reduce.ts';
+import { readRegistry } from '../registry/read.ts';
 import type { RegisteredNode, Registry } from '../registry/registry.ts';
 import { allowOlder } from '../replica/allow-older.ts';
 import type { HomeOrders } from '../workloads/home/orders.ts';
@@ -145,10 +145,7 @@ async function rotateKey(deps: OperationDeps): Promise<Done> {
   const key = deps.clusterKey();
   if (key === undefined) throw notNow('this node holds no cluster key');
   // Not this node's copy: after a restart of etcd it may lack an eviction or a node.
-  const found = await Promise.all(
-    [KEYS.node(''), KEYS.evicted('')].map((prefix) => etcd.range(prefix, { prefix: true })),
-  );
-  const { nodes, evicted } = registryOf(found.flatMap(({ kvs }) => kvs)).registry;
+  const { nodes, evicted } = await readRegistry(etcd);
   const recipients = recipientsOf(nodes, evicted, meshRange());
   if (recipients.length === 0) throw notNow('no node has registered in the cluster yet');
   const { rotation, endedTokens } = await beginRotation(etcd, recipients, key, random, now(), {
