@@ -88,8 +88,9 @@ async function makeMissing(folder: string, mode: number | undefined): Promise<vo
   for (; !(await exists(at)); at = path.dirname(at)) missing.unshift(at);
   for (const each of missing) {
     await fs.mkdir(each, mode).catch(async (cause: unknown) => {
-      // Another process may have been faster.
-      if ((cause as NodeJS.ErrnoException).code !== 'EEXIST' || !(await exists(each))) throw cause;
+      // Another process may have been faster, and may have removed it again: then the next step says ENOENT.
+      if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw cause;
+      if ((await fs.lstat(each)).isSymbolicLink() && !(await exists(each))) throw cause;
     });
   }
   if (!(await fs.stat(folder)).isDirectory()) throw Object.assign(new Error(folder), { code: 'EEXIST' });
