@@ -150,12 +150,14 @@ test('a rotation goes by etcd, whether the copy of the registry is old or missin
 test('commands that read the copy of the registry wait for the first one', async (t) => {
   let copy: Registry | undefined;
   const home = { showHome: async () => copy !== undefined, moveHome: async () => copy !== undefined };
-  const { operations } = station(t, {}, [], { registry: () => copy, home, quorumMs: () => 60_000 });
+  const k3s = { userKubeconfig: async () => copy !== undefined };
+  const { operations } = station(t, {}, [], { registry: () => copy, home, k3s, quorumMs: () => 60_000 });
+  const access = operations.userKubeconfig('ada');
   const answers = Promise.all([operations.showHome(), operations.moveHome(), operations.listAccounts()]);
   await setImmediate();
   copy = sampleSnapshot().registry;
   const [shown, moved, accounts] = await answers;
-  assert.deepEqual([shown, moved, accounts.users], [true, true, []]);
+  assert.deepEqual([shown, moved, accounts.users, await access], [true, true, [], true]);
 
   const outside = station(t, { genesis: undefined }, [], { registry: () => undefined, quorumMs: () => 1e9 });
   await assert.rejects(outside.operations.listAccounts(), { code: 'cluster.not-now' });

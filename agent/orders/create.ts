@@ -75,6 +75,10 @@ export function createOperations(deps: OperationDeps): Operations {
   return {
     ...deps.slurm,
     ...deps.k3s,
+    userKubeconfig: async (name) => {
+      await needRegistry(deps);
+      return deps.k3s.userKubeconfig(name);
+    },
     showHome: async () => {
       await awaitRegistry(deps);
       return deps.home.showHome();

@@ -67,7 +67,8 @@ export function createSlurmOrders({ paths, channel, get }: OrderDeps): SlurmDesk
   const holderNow = () => get('registry')?.holders.find(({ role }) => role === CONTROLLER)?.id;
   const hasStarted = async () => {
     const own = ownCardOf({ get });
-    return own !== undefined && (own.id !== holderNow() || isHeldHere() === true);
+    const awaitsRegistry = get('consensus')?.quorum === true && get('registry') === undefined;
+    return own !== undefined && !awaitsRegistry && (own.id !== holderNow() || isHeldHere() === true);
   };
 
   const ask = async (wish: Wish): Promise<Answer> => {
