@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { howMany } from '../test/depth.ts';
-import { readDocument } from './config/document.ts';
-import { resolveSettings } from './config/resolve.ts';
-import { AgentError } from './errors.ts';
-import { readKey } from './identity/cluster-key.ts';
-import { identityFromSeed, parseIdentity, serializeIdentity } from './identity/identity.ts';
+import { readDocument } from './base/config/document.ts';
+import { resolveSettings } from './base/config/resolve.ts';
+import { AgentError } from './base/errors.ts';
+import { readKey } from './node/identity/cluster-key.ts';
+import { identityFromSeed, parseIdentity, serializeIdentity } from './node/identity/identity.ts';
 import { randomFrom } from './testing/random.ts';
 
 const ROUNDS = howMany(10_000, 100_000, '100,000 fuzz rounds of identities, keys and settings', 1);

@@ -1,7 +1,7 @@
-import { createProgram } from './cli/program.ts';
-import { describeError, errorAsJson, exitCodeOf } from './errors.ts';
-import { processes } from './host.ts';
-import { pathsFrom } from './paths.ts';
+import { describeError, errorAsJson, exitCodeOf } from './base/errors.ts';
+import { processes } from './base/host.ts';
+import { pathsFrom } from './base/paths.ts';
+import { createProgram } from './interface/cli/program.ts';
 
 processes.tightenUmask();
 const argv = processes.argumentsGiven();

@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
-import { type Rig, type RigMember, startRig, until } from '../agent/etcd/testing/rig.ts';
-import type { EtcdClient } from '../agent/etcd/types.ts';
+import { type Rig, type RigMember, startRig, until } from '../agent/cluster/etcd/testing/rig.ts';
+import type { EtcdClient } from '../agent/cluster/etcd/types.ts';
 import { clock } from '../build/host.ts';
 
 /** A put is tried this often, whatever became of those before it: as finely is the election measured. */

@@ -19,7 +19,7 @@ export interface FirstBoot {
 }
 
 const LIMIT_MS = 20 * 60_000;
-/** What the prompt shows, see agent/console/issue.ts: reading it starts no program, which would cost what is measured. */
+/** What the prompt shows, see agent/interface/console/issue.ts: reading it starts no program, which would cost what is measured. */
 const ISSUE = '/run/issue.d/50-clusteros.issue';
 const READY = /^ {2}state +ready$/m;
 

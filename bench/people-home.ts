@@ -1,8 +1,8 @@
 /** NFS through the mesh beside NFS over the bare link: the same two virtual machines, server and options, in one run. */
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
-import { HOME_STORE } from '../agent/config/home.ts';
-import { DEFAULT_SETTINGS } from '../agent/config/settings.ts';
+import { HOME_STORE } from '../agent/base/config/home.ts';
+import { DEFAULT_SETTINGS } from '../agent/base/config/settings.ts';
 import { OF_NODES } from '../agent/workloads/home/plan.ts';
 import { files } from '../build/host.ts';
 import { chooseAccelerator } from '../qemu/accel.ts';

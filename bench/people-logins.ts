@@ -1,7 +1,7 @@
 /** Rows of `bench:people`. A node takes the times itself, ours and the plain ones in turns: see people-probe.py. */
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
-import { KEYS } from '../agent/records/keys.ts';
+import { KEYS } from '../agent/base/records/keys.ts';
 import { JUPYTERHUB_FOLDER } from '../image-layers/jupyterhub.ts';
 import { etcdctl } from '../test/cluster/leadership.ts';
 import { type Classroom, user } from '../test/cluster/notebooks/classroom.ts';

@@ -1,4 +1,4 @@
-import type { StatusDocument } from '../agent/api/view.ts';
+import type { StatusDocument } from '../agent/interface/api/view.ts';
 import { clock } from '../build/host.ts';
 import { formCluster, newKey, settled } from '../test/cluster/forming.ts';
 import { createNamespaceCluster } from '../test/cluster/namespaces/cluster.ts';

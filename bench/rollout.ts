@@ -11,7 +11,7 @@ import { availableParallelism, loadavg } from 'node:os';
 import * as path from 'node:path';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import { chunksOf } from '../agent/media/chunks.ts';
+import { chunksOf } from '../agent/base/media/chunks.ts';
 import { openCache } from '../build/cache.ts';
 import { loadDefinition } from '../build/definition/load.ts';
 import { clock, run } from '../build/host.ts';
@@ -136,7 +136,7 @@ async function buildChangedAgent(output: string): Promise<void> {
     ['cp', '--archive', '--link', ...readdirSync(ROOT).filter((name) => !name.startsWith('.')), copy],
     { cwd: ROOT },
   );
-  const file = path.join(copy, 'agent/errors.ts');
+  const file = path.join(copy, 'agent/base/errors.ts');
   const text = readFileSync(file, 'utf8');
   assert.ok(text.includes('please report it'));
   // It is a link to ours.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
-import { KEYS } from '../agent/records/keys.ts';
+import { KEYS } from '../agent/base/records/keys.ts';
 import { clock } from '../build/host.ts';
 import type { DockerCluster } from '../test/cluster/docker/cluster.ts';
 import type { DockerMachine } from '../test/cluster/docker/machine.ts';

@@ -11,18 +11,18 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { loadavg } from 'node:os';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
-import type { ChannelSelf } from '../agent/discovery/channel/types.ts';
-import { identityOf, keyOf, RANGE, signedOf, startPeer } from '../agent/discovery/testing/peers.ts';
-import type { View } from '../agent/engine/controller.ts';
-import { startRig } from '../agent/etcd/testing/rig.ts';
-import { clock, longFiles, memory } from '../agent/host.ts';
-import { KEYS } from '../agent/records/keys.ts';
-import { createFolderSource } from '../agent/replica/folder-source.ts';
-import { startHolder } from '../agent/replica/holder.ts';
-import { connectTo, serveCopies } from '../agent/replica/peers.ts';
-import { restore } from '../agent/replica/restore.ts';
-import { roleFolder } from '../agent/replica/role-folder.ts';
-import { openStore } from '../agent/replica/store.ts';
+import { appendLog, clock, memory } from '../agent/base/host.ts';
+import { KEYS } from '../agent/base/records/keys.ts';
+import type { ChannelSelf } from '../agent/cluster/discovery/channel/types.ts';
+import { identityOf, keyOf, RANGE, signedOf, startPeer } from '../agent/cluster/discovery/testing/peers.ts';
+import type { View } from '../agent/cluster/engine/controller.ts';
+import { startRig } from '../agent/cluster/etcd/testing/rig.ts';
+import { createFolderSource } from '../agent/runtime/replica/folder-source.ts';
+import { startHolder } from '../agent/runtime/replica/holder.ts';
+import { connectTo, serveCopies } from '../agent/runtime/replica/peers.ts';
+import { restore } from '../agent/runtime/replica/restore.ts';
+import { roleFolder } from '../agent/runtime/replica/role-folder.ts';
+import { openStore } from '../agent/runtime/replica/store.ts';
 import { seconds, table, verdict } from './figures.ts';
 
 const [FILES, PER_SECOND] = [1_000, 200];
@@ -94,7 +94,7 @@ async function measureOurs() {
   };
   const get = ((name: string) => resources[name as keyof typeof resources]) as View['get'];
   const stores = await Promise.all(
-    peers.map(({ id }) => openStore(longFiles.openDisk(path.join(folder, id.slice(0, 8))))),
+    peers.map(({ id }) => openStore(appendLog.openDisk(path.join(folder, id.slice(0, 8))))),
   );
   for (const [index, { channel }] of peers.entries()) {
     serveCopies({ channel, get, client, storeOf: async () => stores[index] as (typeof stores)[number] });

@@ -5,7 +5,7 @@
  * the evidence and names the fix. Any other exception is an internal error, reported with its stack.
  */
 
-import { type Problem as AnyProblem, describeFault, Fault } from '../agent/errors.ts';
+import { type Problem as AnyProblem, describeFault, Fault } from '../agent/base/errors.ts';
 
 /** Exit codes of `clusteros-build`; printed by `--help`, so keep the texts short. */
 export const EXIT_CODES = {

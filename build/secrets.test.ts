@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { identityFromSeed, serializeIdentity } from '../agent/identity/identity.ts';
-import { makeToken, tokenText } from '../agent/identity/tokens.ts';
+import { identityFromSeed, serializeIdentity } from '../agent/node/identity/identity.ts';
+import { makeToken, tokenText } from '../agent/node/identity/tokens.ts';
 import { secretByName, secretIn } from './secrets.ts';
 import { publicKeyOf, publicKeyText, signKeyOf, signKeyText } from './trust/minisign.ts';
 

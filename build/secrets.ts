@@ -1,6 +1,6 @@
 /** Whether a file is a secret, by its content and by its name. Pure; no reason repeats any part of the content. */
-import { readKey } from '../agent/identity/cluster-key.ts';
-import { parseToken } from '../agent/identity/tokens.ts';
+import { readKey } from '../agent/node/identity/cluster-key.ts';
+import { parseToken } from '../agent/node/identity/tokens.ts';
 import { readText } from '../settings/text.ts';
 
 const IN_TEXT: readonly (readonly [RegExp, string])[] = [

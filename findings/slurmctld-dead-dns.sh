@@ -6,7 +6,7 @@
 # Why:    it asks for the name of 0.0.0.0, on which it listens, and glibc waits twice 5 s for an answer. The same with each
 #         `scontrol reconfigure`, which then ends with "Socket timed out on send/recv operation". systemd-resolved refuses
 #         the question at once: this meets machines and containers without it.
-# Ours:   the hosts file of each node has a name for 0.0.0.0 (agent/mesh/hosts-block.ts).
+# Ours:   the hosts file of each node has a name for 0.0.0.0 (agent/cluster/mesh/hosts-block.ts).
 #
 # Needs what two-slurm-nodes.sh says. Fails when the behaviour is another one.
 set -euo pipefail

@@ -1,5 +1,5 @@
-import { settingsSchema } from '../agent/config/settings.ts';
-import { readKey } from '../agent/identity/cluster-key.ts';
+import { settingsSchema } from '../agent/base/config/settings.ts';
+import { readKey } from '../agent/node/identity/cluster-key.ts';
 import { describe, dotted, shown } from '../settings/mistakes.ts';
 import { networkMistakes } from '../settings/network-config.ts';
 import { withPastedCause } from '../settings/pasted.ts';

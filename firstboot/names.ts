@@ -1,6 +1,6 @@
 /** The names that a seed may give: those that a node will really have. Each check says what was expected. Pure. */
-import { nodeName } from '../agent/config/name.ts';
-import { resolveNames } from '../agent/mesh/node-names.ts';
+import { nodeName } from '../agent/base/config/name.ts';
+import { resolveNames } from '../agent/cluster/mesh/node-names.ts';
 import { isSystemUser } from '../settings/system-accounts.ts';
 
 /** RFC 1123 label. */

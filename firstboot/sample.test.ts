@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { parseInstallSettings } from '../agent/installer/settings.ts';
-import { judgeOffers, type Offer } from '../agent/seed/judge.ts';
+import { parseInstallSettings } from '../agent/node/installer/settings.ts';
+import { judgeOffers, type Offer } from '../agent/node/seed/judge.ts';
 import { sampleFiles } from './sample.ts';
 
 const textOf = (path: string) => sampleFiles('lab').find((file) => file.path === path)?.text ?? '';

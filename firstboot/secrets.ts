@@ -1,5 +1,5 @@
-import { readKey } from '../agent/identity/cluster-key.ts';
-import { parseTokenFile, tokenText } from '../agent/identity/tokens.ts';
+import { readKey } from '../agent/node/identity/cluster-key.ts';
+import { parseTokenFile, tokenText } from '../agent/node/identity/tokens.ts';
 import { OperatorError } from '../build/errors.ts';
 import { COMMAND, files } from '../build/host.ts';
 import { assertPrivate } from '../build/private-file.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { readDocument } from '../agent/config/document.ts';
-import { cloudMistakes, MODULE_KEYS } from '../agent/seed/cloud-files.ts';
-import { CLOUD_FILES } from '../agent/seed/names.ts';
+import { readDocument } from '../agent/base/config/document.ts';
+import { cloudMistakes, MODULE_KEYS } from '../agent/node/seed/cloud-files.ts';
+import { CLOUD_FILES } from '../agent/node/seed/names.ts';
 import { files, run, which } from '../build/host.ts';
 import { matchesGolden } from '../qemu/golden.ts';
 import { checkSeed } from './checks.ts';

@@ -1,4 +1,4 @@
-import { GROUP_INDEX, GROUP_TABLE, keysFileOf, USER_TABLE } from '../agent/accounts/userdb.ts';
+import { GROUP_INDEX, GROUP_TABLE, keysFileOf, USER_TABLE } from '../agent/cluster/accounts/userdb.ts';
 import type { Layer } from './layer.ts';
 
 /**

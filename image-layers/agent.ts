@@ -1,4 +1,4 @@
-import { RESTART_SIGNAL } from '../agent/roles/handover.ts';
+import { RESTART_SIGNAL } from '../agent/runtime/roles/handover.ts';
 import type { Layer } from './layer.ts';
 
 /** Where the build puts the agent's single file. */

@@ -1,6 +1,6 @@
 import type { Layer } from './layer.ts';
 
-/** The agent writes chrony's sources here (agent/time/). Where this folder is missing, it leaves the time alone. */
+/** The agent writes chrony's sources here (agent/cluster/time/). Where this folder is missing, it leaves the time alone. */
 const TIME_FOLDER = '/run/clusteros/time';
 /** At boot systemd advances a clock that is earlier than this file; see systemd(1). The agent touches it. */
 const CLOCK_EPOCH = '/usr/lib/clock-epoch';

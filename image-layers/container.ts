@@ -1,5 +1,5 @@
-import { settingVariable } from '../agent/config/environment.ts';
-import { settingFields } from '../agent/config/settings.ts';
+import { settingVariable } from '../agent/base/config/environment.ts';
+import { settingFields } from '../agent/base/config/settings.ts';
 import type { Layer } from './layer.ts';
 
 /** Variables that operators know from elsewhere; the agent reads them as it reads CLUSTEROS_*. */

@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { IMAGE_IDS_MARK } from '../agent/installer/fresh-ids.ts';
-import { loopDisk, undoing } from '../agent/installer/testing/system.ts';
+import { IMAGE_IDS_MARK } from '../agent/node/installer/fresh-ids.ts';
+import { loopDisk, undoing } from '../agent/node/installer/testing/system.ts';
 import { needsLoops } from '../build/flash/testing/sticks.ts';
 import { FRESH_ID_FILES } from './fresh-ids.ts';
 

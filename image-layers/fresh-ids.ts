@@ -1,5 +1,5 @@
 /** A disk copied from an image gets its own ids on its first start. Part of the layer `base`. */
-import { IMAGE_IDS_MARK } from '../agent/installer/fresh-ids.ts';
+import { IMAGE_IDS_MARK } from '../agent/node/installer/fresh-ids.ts';
 import type { LayerFile } from './layer.ts';
 
 export const FRESH_ID_FILES: readonly LayerFile[] = [

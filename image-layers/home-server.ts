@@ -1,8 +1,8 @@
 /** The node that has the files of the shared home directories. Part of the layer `home`. */
 
 import * as path from 'node:path';
-import { BACKUP_MARK, HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
-import { ACCOUNT_IDS } from '../agent/records/records.ts';
+import { BACKUP_MARK, HOME_STORE, SHARED_HOMES } from '../agent/base/config/home.ts';
+import { ACCOUNT_IDS } from '../agent/base/records/records.ts';
 import type { LayerFile } from './layer.ts';
 
 /** Where the scripts tell each other and the agent what they found. */

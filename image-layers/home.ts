@@ -1,4 +1,4 @@
-import { HOME_STORE, SHARED_HOMES } from '../agent/config/home.ts';
+import { HOME_STORE, SHARED_HOMES } from '../agent/base/config/home.ts';
 import { HOME_RUN, HOME_SERVER_FILES, homeUnit } from './home-server.ts';
 import type { Layer, LayerFile } from './layer.ts';
 import { STATE_MOUNT } from './state.ts';

@@ -1,5 +1,5 @@
-import { LOGIN_NODE } from '../agent/accounts/userdb.ts';
-import { ACCOUNT_IDS } from '../agent/records/records.ts';
+import { ACCOUNT_IDS } from '../agent/base/records/records.ts';
+import { LOGIN_NODE } from '../agent/cluster/accounts/userdb.ts';
 import { JOB_LOGINS } from '../agent/workloads/slurm/config.ts';
 import type { Layer } from './layer.ts';
 

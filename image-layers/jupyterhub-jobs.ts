@@ -126,7 +126,7 @@ server='
 import sys
 del sys.path[0]  # A file in the home directory may have the name of a module.
 import os, tempfile
-with open("/proc/self/comm", "w") as name:  # See agent/accounts/sessions.ts.
+with open("/proc/self/comm", "w") as name:  # See agent/cluster/accounts/sessions.ts.
     name.write("notebook")
 with tempfile.TemporaryDirectory() as sockets:
     os.environ["JUPYTER_RUNTIME_DIR"] = sockets

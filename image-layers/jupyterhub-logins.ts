@@ -15,7 +15,7 @@ from jupyterhub.utils import new_token
 from traitlets import Unicode
 
 HELPER = '/run/clusteros-notebooks.sock'
-# agent/accounts/login-link.ts
+# agent/cluster/accounts/login-link.ts
 LINK = 'clusteros-link-'
 
 

@@ -1,4 +1,4 @@
-import { SYSTEM_GROUPS } from '../agent/accounts/system-groups.ts';
+import { SYSTEM_GROUPS } from '../agent/cluster/accounts/system-groups.ts';
 import { BALANCE_TABLE } from '../agent/workloads/k3s/config.ts';
 import type { LayerFile } from './layer.ts';
 

@@ -1,7 +1,7 @@
-import { describeProgram } from '../agent/cli/program.ts';
-import { commandTree } from '../agent/cli/reference/command-tree.ts';
-import { completionScript } from '../agent/cli/reference/completion.ts';
-import { manPage } from '../agent/cli/reference/man-page.ts';
+import { describeProgram } from '../agent/interface/cli/program.ts';
+import { commandTree } from '../agent/interface/cli/reference/command-tree.ts';
+import { completionScript } from '../agent/interface/cli/reference/completion.ts';
+import { manPage } from '../agent/interface/cli/reference/man-page.ts';
 import type { Layer } from './layer.ts';
 
 /** mandoc is a fifth of the size of man-db with groff, and runs no timer. Debian names its `man` mman. */

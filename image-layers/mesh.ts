@@ -1,4 +1,4 @@
-import { renderSerfWrapper } from '../agent/gossip/operator.ts';
+import { renderSerfWrapper } from '../agent/cluster/gossip/operator.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';
 

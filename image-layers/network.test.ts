@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { KEPT_NETWORK_CONFIG } from '../agent/seed/names.ts';
+import { KEPT_NETWORK_CONFIG } from '../agent/node/seed/names.ts';
 import { CLOUD_SEED } from '../firstboot/cloud-config.ts';
 import { AGENT_PATH } from './agent.ts';
 import { network } from './network.ts';

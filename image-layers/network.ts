@@ -1,4 +1,4 @@
-import { KEPT_NETWORK_CONFIG } from '../agent/seed/names.ts';
+import { KEPT_NETWORK_CONFIG } from '../agent/node/seed/names.ts';
 import { CLOUD_SEED } from '../firstboot/cloud-config.ts';
 import { AGENT_PATH } from './agent.ts';
 import type { Layer } from './layer.ts';

@@ -1,4 +1,4 @@
-import { NVIDIA_REPORT } from '../agent/node/idle-gpus.ts';
+import { NVIDIA_REPORT } from '../agent/node/status/idle-gpus.ts';
 import type { Layer } from './layer.ts';
 
 /** NVIDIA's driver for computing. Its packages depend on the branch: see build/definition/nvidia.ts. */

@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../agent/config/settings.ts';
+import { DEFAULT_SETTINGS } from '../agent/base/config/settings.ts';
 import { AGENT_PATH } from './agent.ts';
 import type { Layer } from './layer.ts';
 import { SANDBOX } from './sandbox.ts';

@@ -1,9 +1,9 @@
 /** What a node is given. It is checked before anything reaches a machine: a mistake ends a preview. */
 import { RunError } from '@pulumi/pulumi';
 import type * as z from 'zod';
-import { settingsSchema } from '../agent/config/settings.ts';
-import { readKey } from '../agent/identity/cluster-key.ts';
-import { parseTokenFile, tokenText } from '../agent/identity/tokens.ts';
+import { settingsSchema } from '../agent/base/config/settings.ts';
+import { readKey } from '../agent/node/identity/cluster-key.ts';
+import { parseTokenFile, tokenText } from '../agent/node/identity/tokens.ts';
 import type { Offer } from '../build/rollout/offer.ts';
 import { checkDocument } from '../settings/check.ts';
 import { readYaml } from '../settings/yaml.ts';

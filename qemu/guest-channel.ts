@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { createTurns } from '../agent/engine/turns.ts';
+import { createTurns } from '../agent/cluster/engine/serial-queue.ts';
 import { OperatorError } from '../build/errors.ts';
 import { createLineCutter } from './socket.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readDocument } from '../agent/config/document.ts';
-import { describeProblem } from '../agent/config/problems.ts';
-import { parseInstallSettings } from '../agent/installer/settings.ts';
+import { readDocument } from '../agent/base/config/document.ts';
+import { describeProblem } from '../agent/base/config/problems.ts';
+import { parseInstallSettings } from '../agent/node/installer/settings.ts';
 import { checkDefinition } from '../build/definition/load.ts';
 import { describeMistake } from './mistakes.ts';
 import { readYaml } from './yaml.ts';

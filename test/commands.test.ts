@@ -3,7 +3,7 @@ import { globSync, readFileSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import type { Command, Option } from 'commander';
-import { makeProgram as makeAgent } from '../agent/cli/program.ts';
+import { makeProgram as makeAgent } from '../agent/interface/cli/program.ts';
 import { makeProgram as makeBuilder } from '../build/cli/program.ts';
 
 /** A command that a document, a template or a message names is one that exists, with the options it has. */

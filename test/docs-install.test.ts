@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { installSchema, parseInstallSettings } from '../agent/installer/settings.ts';
+import { installSchema, parseInstallSettings } from '../agent/node/installer/settings.ts';
 
 /** The manual of the installer says what the installer says. */
 
@@ -31,7 +31,7 @@ test('the manual explains every setting of install.yaml, and its example is vali
 test('the manual quotes the messages of installer and flash exactly', () => {
   // What is put together from parts is in the tests and their goldens as a whole.
   const sources = globSync(
-    ['agent/{installer,media}/**', 'build/flash/**', 'test/integration/installer.test.ts'],
+    ['agent/{node/installer,base/media}/**', 'build/flash/**', 'test/integration/installer.test.ts'],
     {
       cwd: ROOT,
     },

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS, settingFields } from '../agent/config/settings.ts';
-import { portTable } from '../agent/workloads/ports.ts';
+import { DEFAULT_SETTINGS, settingFields } from '../agent/base/config/settings.ts';
+import { portTable } from '../agent/runtime/contract/ports.ts';
 
 /** What an operator may come across is explained in the manual: a new code, kind or setting must be added there. */
 
@@ -12,7 +12,7 @@ const manual = readFileSync(path.join(ROOT, 'docs/cluster.md'), 'utf8');
 const named = new Set([...manual.matchAll(/`([a-z]+(?:[._][a-z0-9_-]+)*)`/g)].map(([, word]) => word));
 
 const sources = globSync('agent/**/*.ts', { cwd: ROOT })
-  .filter((file) => !/\.test\.ts$|\/testing\/|^agent\/(installer|host)\//.test(file))
+  .filter((file) => !/\.test\.ts$|\/testing\/|^agent\/(node\/installer|base\/host)\//.test(file))
   .map((file) => readFileSync(path.join(ROOT, file), 'utf8'));
 
 const WORD = /'([a-z]+\.[a-z-]+)'/g;

@@ -4,23 +4,24 @@ import { globSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 
+const wing = (name, rooms) => rooms.split(' ').map((room) => `agent/${name}/${room}`);
+
 /** From the ground up. */
 const ROOMS = [
+  'settings',
   // What everything stands on.
-  ...['agent/errors.ts', 'agent/log.ts', 'agent/paths.ts', 'agent/wall-time.ts', 'agent/version.ts'],
-  ...['settings', 'agent/config', 'agent/records', 'agent/media', 'agent/host', 'agent/host.ts'],
+  ...wing('base', 'errors.ts log.ts paths.ts wall-time.ts version.ts config records media host host.ts'),
+  ...wing('base', 'own-record.ts systemd.ts terminal'),
   // One node: who it is, what its seed says, how it is installed.
-  ...['agent/own-record.ts', 'agent/systemd.ts', 'agent/identity', 'agent/seed', 'agent/node'],
-  ...['agent/terminal', 'agent/installer', 'agent/engine', 'agent/time'],
+  ...wing('node', 'identity seed status installer'),
   // One cluster of many nodes.
-  ...['agent/etcd', 'agent/genesis', 'agent/gossip', 'agent/timers', 'agent/registry', 'agent/discovery'],
-  ...['agent/events', 'agent/admission', 'agent/cluster-key', 'agent/consensus', 'agent/mesh'],
-  'agent/accounts',
-  // What runs on it.
-  ...['agent/workloads', 'agent/roles', 'agent/node-workloads', 'agent/replica'],
-  // Operators, and the program.
-  ...['agent/orders', 'agent/api', 'agent/metrics', 'agent/cluster', 'agent/console'],
-  ...['agent/daemon.ts', 'agent/cli', 'agent/main.ts'],
+  ...wing('cluster', 'engine time etcd genesis gossip timers registry discovery events admission'),
+  ...wing('cluster', 'cluster-key consensus mesh accounts'),
+  // What runs a workload, without knowing any.
+  ...wing('runtime', 'contract roles node-workloads replica'),
+  // Operators.
+  ...wing('interface', 'operations api metrics console cli'),
+  ...['agent/workloads', 'agent/program', 'agent/main.ts'],
 
   // The builder.
   ...['build/errors.ts', 'build/both-or-neither.ts', 'build/file-systems.ts', 'build/secrets.ts'],
@@ -59,8 +60,8 @@ const ROOMS = [
 
 /** File to the rooms above it that it may import from, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, { readonly rooms: readonly string[]; readonly reason: string }>> = {
-  'agent/engine/resources.ts': {
-    rooms: ['agent/timers', 'agent/registry'],
+  'agent/cluster/engine/resources.ts': {
+    rooms: ['agent/cluster/timers', 'agent/cluster/registry'],
     reason: 'it lists the type of every value, and each type stands beside the code that makes the value',
   },
 };
@@ -73,8 +74,7 @@ const SOURCES = [
 const IMPORT = /(?:^(?:import|export)\s[^;]*?from |\bawait import\()'(\.[^']+\.ts)'/gms;
 
 function roomOf(file: string): string {
-  const [top = '', next = ''] = file.split('/');
-  return top === 'agent' || top === 'build' ? `${top}/${next}` : top;
+  return ROOMS.find((room) => `${file}/`.startsWith(`${room}/`)) ?? file;
 }
 
 function isSource(file: string): boolean {

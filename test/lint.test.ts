@@ -13,7 +13,7 @@ import { test } from 'node:test';
 const ROOT = path.join(import.meta.dirname, '..');
 const FOLDERS = '{build,packer,image-layers,firstboot,agent,settings,qemu,test,bench,bin}';
 /** And the sockets of virtual machines. */
-const GATEWAYS = /^(build\/host|agent\/host)(\/|\.ts$)|^qemu\/socket\.ts$/;
+const GATEWAYS = /^(build\/host|agent\/base\/host)(\/|\.ts$)|^qemu\/socket\.ts$/;
 const MODULES =
   'execa|undici|node:(?:fs|fs/promises|child_process|net|os|http|https|dns|dns/promises|tls|dgram)';
 /** Types have no effect. */
@@ -83,37 +83,37 @@ test('every export is used in another file', () => {
   assert.deepEqual(offenders, []);
 });
 
-/** Each of these also hides internal errors; name the expected errors (agent/errors.ts) and remove the file from this list. */
+/** Each of these also hides internal errors; name the expected errors (agent/base/errors.ts) and remove the file from this list. */
 const SWALLOWS = /catch \{|\.catch\(\(\) =>|^ +\(\) => (undefined|false|true),?\n *\)/gm;
 const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<string, number>>])[] = [
   [
     'input from others is checked: unreadable input counts as wrong or missing, or is replaced',
     {
-      'agent/api/last-known.ts': 2,
-      'agent/api/routes.ts': 1,
-      'agent/genesis/genesis-record.ts': 1,
-      'agent/consensus/certificates/files.ts': 1,
-      'agent/consensus/certificates/leaf.ts': 1,
+      'agent/interface/api/last-known.ts': 2,
+      'agent/interface/api/routes.ts': 1,
+      'agent/cluster/genesis/genesis-record.ts': 1,
+      'agent/cluster/consensus/certificates/files.ts': 1,
+      'agent/cluster/consensus/certificates/leaf.ts': 1,
       'agent/workloads/gateway/certificate.ts': 3,
-      'agent/etcd/refusals.ts': 1,
-      'agent/consensus/keys.ts': 1,
-      'agent/discovery/card.ts': 2,
-      'agent/discovery/channel/envelope.ts': 1,
-      'agent/events/lines.ts': 1,
-      'agent/events/recorder.ts': 1,
-      'agent/gossip/config.ts': 1,
-      'agent/identity/ed25519.ts': 1,
-      'agent/identity/identity.ts': 1,
-      'agent/mesh/address-keeper.ts': 1,
-      'agent/identity/retired-keys.ts': 1,
-      'agent/cluster-key/rotation-store.ts': 1,
-      'agent/cluster-key/seal.ts': 1,
-      'agent/registry/claims.ts': 1,
-      'agent/records/records.ts': 1,
-      'agent/replica/pack.ts': 1,
-      'agent/seed/cloud-result.ts': 1,
-      'agent/seed/report.ts': 1,
-      'agent/timers/remembered.ts': 1,
+      'agent/cluster/etcd/refusals.ts': 1,
+      'agent/cluster/consensus/keys.ts': 1,
+      'agent/cluster/discovery/card.ts': 2,
+      'agent/cluster/discovery/channel/envelope.ts': 1,
+      'agent/cluster/events/lines.ts': 1,
+      'agent/cluster/events/recorder.ts': 1,
+      'agent/cluster/gossip/config.ts': 1,
+      'agent/node/identity/ed25519.ts': 1,
+      'agent/node/identity/identity.ts': 1,
+      'agent/cluster/mesh/address-keeper.ts': 1,
+      'agent/node/identity/retired-keys.ts': 1,
+      'agent/cluster/cluster-key/rotation-store.ts': 1,
+      'agent/cluster/cluster-key/seal.ts': 1,
+      'agent/cluster/registry/claims.ts': 1,
+      'agent/base/records/records.ts': 1,
+      'agent/runtime/replica/pack.ts': 1,
+      'agent/node/seed/cloud-result.ts': 1,
+      'agent/node/seed/report.ts': 1,
+      'agent/cluster/timers/remembered.ts': 1,
       'build/assemble/manifest.ts': 1,
       'build/cache/record.ts': 1,
       'build/docker/agents.ts': 1,
@@ -125,13 +125,13 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
   [
     'a queue or a stored promise: whoever awaits it gets the error',
     {
-      'agent/etcd/transport.ts': 1,
-      'agent/consensus/snapshot-keeper.ts': 1,
-      'agent/engine/turns.ts': 1,
-      'agent/engine/child-units.ts': 2,
-      'agent/gossip/supervisor.ts': 1,
-      'agent/host/peer-tls.ts': 1,
-      'agent/media/ranges.ts': 1,
+      'agent/cluster/etcd/transport.ts': 1,
+      'agent/cluster/consensus/snapshot-keeper.ts': 1,
+      'agent/cluster/engine/serial-queue.ts': 1,
+      'agent/cluster/engine/child-units.ts': 2,
+      'agent/cluster/gossip/supervisor.ts': 1,
+      'agent/base/host/peer-tls.ts': 1,
+      'agent/base/media/ranges.ts': 1,
       'build/assemble/docker/docker-archive.ts': 1,
       'build/assemble/segments.ts': 1,
       'build/assemble/thread.ts': 1,
@@ -142,16 +142,16 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
   [
     'a probe of the system, or clean-up after another failure: no answer is an answer',
     {
-      'agent/host/block-device.ts': 1,
-      'agent/host/children.ts': 3,
-      'agent/host/consoles.ts': 1,
-      'agent/host/links.ts': 1,
-      'agent/host/logs.ts': 2,
-      'agent/host/machine-ids.ts': 1,
-      'agent/host/memory.ts': 1,
-      'agent/host/multicast-dns.ts': 1,
-      'agent/replica/fetch-state.ts': 1,
-      'agent/timers/measure.ts': 1,
+      'agent/base/host/block-device.ts': 1,
+      'agent/base/host/children.ts': 3,
+      'agent/base/host/consoles.ts': 1,
+      'agent/base/host/links.ts': 1,
+      'agent/base/host/logs.ts': 2,
+      'agent/base/host/machine-ids.ts': 1,
+      'agent/base/host/memory.ts': 1,
+      'agent/base/host/multicast-dns.ts': 1,
+      'agent/runtime/replica/fetch-state.ts': 1,
+      'agent/cluster/timers/measure.ts': 1,
       'build/cache/owner.ts': 1,
       'build/definition/host-facts.ts': 1,
       'qemu/kvm.ts': 2,
@@ -163,10 +163,10 @@ const MAY_SWALLOW: readonly (readonly [why: string, files: Readonly<Record<strin
   [
     'whatever the error, the loop retries or gives up the role, which is safe',
     {
-      'agent/etcd/client.ts': 1,
-      'agent/etcd/watch.ts': 1,
-      'agent/roles/deadline.ts': 1,
-      'agent/roles/role-hold.ts': 2,
+      'agent/cluster/etcd/client.ts': 1,
+      'agent/cluster/etcd/watch.ts': 1,
+      'agent/runtime/roles/deadline.ts': 1,
+      'agent/runtime/roles/role-hold.ts': 2,
       'agent/workloads/page/serve.ts': 2,
     },
   ],
@@ -197,8 +197,8 @@ const LONGEST_FUNCTION = 100;
 /** The formatter ends a top-level function with a brace on a line of its own. */
 const FUNCTION = /^(?:export )?(?:async )?function\*? (\w+).*?^\}$/gms;
 const MAY_BE_LONG = [
-  'agent/cluster/cluster.ts: startCluster',
-  'agent/replica/holder.ts: startHolder',
+  'agent/program/assemble.ts: startCluster',
+  'agent/runtime/replica/holder.ts: startHolder',
   'agent/workloads/slurm/controller.ts: createSlurmController',
   'test/cluster/docker/machine.ts: dockerMachine',
   'test/cluster/namespaces/machine.ts: createMachine',

@@ -1,6 +1,6 @@
 /** Nodes in virtual machines, as integration tests need them. */
 import assert from 'node:assert/strict';
-import type { StatusDocument } from '../agent/api/view.ts';
+import type { StatusDocument } from '../agent/interface/api/view.ts';
 import { chooseAccelerator } from '../qemu/accel.ts';
 import { waitUntilBooted } from '../qemu/booted.ts';
 import { createMachine, type Machine, type MachineOptions } from '../qemu/machine.ts';

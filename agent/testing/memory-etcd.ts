@@ -1,4 +1,4 @@
-import type { Compare, EtcdClient, KeyValue, Op, OpResult, Txn } from '../etcd/types.ts';
+import type { Compare, EtcdClient, KeyValue, Op, OpResult, Txn } from '../cluster/etcd/types.ts';
 
 /** The key-value part of etcd in memory, with real revisions and comparisons: enough for compare-and-swap. */
 export function createMemoryEtcd(): Pick<EtcdClient, 'range' | 'put' | 'delete' | 'txn' | 'grantLease'> & {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Paths, pathsFrom } from '../paths.ts';
+import { type Paths, pathsFrom } from '../base/paths.ts';
 
 /** A throwaway machine for one test: every path of the agent inside one folder, removed at its end. */
 export interface Sandbox {

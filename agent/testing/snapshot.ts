@@ -1,7 +1,7 @@
-import type { ClusterSnapshot } from '../api/view.ts';
-import type { Member } from '../engine/resources.ts';
-import type { Card } from '../records/card.ts';
-import type { SignedCard } from '../records/signed-card.ts';
+import type { Card } from '../base/records/card.ts';
+import type { SignedCard } from '../base/records/signed-card.ts';
+import type { Member } from '../cluster/engine/resources.ts';
+import type { ClusterSnapshot } from '../interface/api/view.ts';
 
 /** Ids of a made-up cluster, in base58. */
 export const IDS = ['A', 'B', 'C', 'D'].map((letter) => letter.repeat(43)) as [

@@ -1,3 +1,4 @@
+import type { NodeWorkload, Role, Workload } from '../runtime/contract/workload.ts';
 import { createLanAddress } from './gateway/lan-address.ts';
 import { createGateway } from './gateway/workload.ts';
 import { home } from './home/workload.ts';
@@ -5,13 +6,12 @@ import { createJupyterhub } from './jupyterhub/workload.ts';
 import { createK3sAgent } from './k3s/agent.ts';
 import { createK3sApi } from './k3s/api.ts';
 import { createK3sServer } from './k3s/server.ts';
-import { munge } from './munge/workload.ts';
 import { nodeMetrics } from './node-metrics/workload.ts';
 import { page } from './page/workload.ts';
+import { slurmAccounting } from './slurm/accounting/workload.ts';
 import { createSlurmController } from './slurm/controller.ts';
+import { munge } from './slurm/munge/workload.ts';
 import { createSlurmNode } from './slurm/node.ts';
-import { slurmAccounting } from './slurm-accounting/workload.ts';
-import type { NodeWorkload, Role, Workload } from './workload.ts';
 
 /** All that the cluster runs. */
 export const WORKLOADS: readonly Workload[] = [

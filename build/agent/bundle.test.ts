@@ -20,7 +20,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { stepOf, USUAL } from '../../agent/config/steps.ts';
+import { stepOf, USUAL } from '../../agent/base/config/steps.ts';
 import { makeSandbox, type Sandbox } from '../../agent/testing/sandbox.ts';
 import { openCache } from '../cache.ts';
 import { assertRecorded, type BuiltAgent, buildAgent, V8_FLAGS } from './bundle.ts';

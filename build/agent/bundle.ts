@@ -73,7 +73,7 @@ export async function buildAgent(options: BuildAgentOptions): Promise<BuiltAgent
  *
  * Compiled code names the flags that it was compiled with, and V8 refuses what others made: with any flag that counts,
  * Node's own modules and the agent's would be compiled again at every start, twice its time. These do not count. Those
- * that do, and that save memory as well, the agent sets once it has started: agent/host/memory.ts.
+ * that do, and that save memory as well, the agent sets once it has started: agent/base/host/memory.ts.
  */
 export const V8_FLAGS = ['--max-semi-space-size=1', '--single-threaded-gc', '--v8-pool-size=1'] as const;
 
@@ -90,7 +90,7 @@ const SEA_CONFIG = {
   output: PROGRAM,
   disableExperimentalSEAWarning: true,
   useSnapshot: false,
-  // Of Node's experiments, the agent uses the foreign function interface: agent/host/memory.ts.
+  // Of Node's experiments, the agent uses the foreign function interface: agent/base/host/memory.ts.
   execArgv: [...V8_FLAGS, '--disable-warning=ExperimentalWarning'],
   // NODE_OPTIONS and --node-options are for programs under development.
   execArgvExtension: 'none',

@@ -8,7 +8,7 @@ test("the assembler's key covers its imports from other folders, including threa
   for (const file of [
     'build/assemble/usb/usb-image.ts',
     'build/flash/bmap.ts',
-    'agent/media/gpt.ts',
+    'agent/base/media/gpt.ts',
     'build/assemble/zstd-thread.ts',
   ])
     assert.ok(closure.includes(file), `${file} is not in ${closure.join(' ')}`);

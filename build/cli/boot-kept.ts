@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { z } from 'zod';
-import { fingerprint } from '../../agent/identity/keys.ts';
+import { fingerprint } from '../../agent/node/identity/keys.ts';
 import type { SeedInput } from '../../firstboot/seed.ts';
 import type { FirmwareKind } from '../../qemu/argv.ts';
 import { FIRMWARE_VARS } from '../../qemu/prepare.ts';

@@ -1,5 +1,5 @@
 /** The quick cluster as text. Pure. */
-import { printable } from '../../agent/terminal/table.ts';
+import { printable } from '../../agent/base/terminal/table.ts';
 import type { AgentStatus } from '../docker/agents.ts';
 import type { RunningNode } from '../docker/cluster.ts';
 import { table } from './table.ts';

@@ -1,9 +1,9 @@
 import * as path from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { type BlockDevice, DeviceFault } from '../../agent/media/device.ts';
-import type { Disk } from '../../agent/media/disks.ts';
-import { bytesText, meterLine } from '../../agent/media/progress.ts';
-import { listDisks, lookAt, lookAtOpened } from '../../agent/media/read-disks.ts';
+import { type BlockDevice, DeviceFault } from '../../agent/base/media/device.ts';
+import type { Disk } from '../../agent/base/media/disks.ts';
+import { bytesText, meterLine } from '../../agent/base/media/progress.ts';
+import { listDisks, lookAt, lookAtOpened } from '../../agent/base/media/read-disks.ts';
 import { OperatorError } from '../errors.ts';
 import {
   assertFlashable,

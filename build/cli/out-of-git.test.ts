@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { warnOfGit } from '../../agent/cli/out-of-git.ts';
+import { warnOfGit } from '../../agent/interface/cli/out-of-git.ts';
 import { ignoreLines } from './init.ts';
 import { ignoreAllIn, keepOutOfGit } from './out-of-git.ts';
 

@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
-import { commandTree } from '../../agent/cli/reference/command-tree.ts';
-import { completionScript, SHELLS, type Shell } from '../../agent/cli/reference/completion.ts';
-import { manPage } from '../../agent/cli/reference/man-page.ts';
+import { commandTree } from '../../agent/interface/cli/reference/command-tree.ts';
+import { completionScript, SHELLS, type Shell } from '../../agent/interface/cli/reference/completion.ts';
+import { manPage } from '../../agent/interface/cli/reference/man-page.ts';
 import { COMMAND, SUDO_COMMAND } from '../host.ts';
 import type { Register } from './context.ts';
 

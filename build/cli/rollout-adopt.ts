@@ -1,6 +1,6 @@
 /** Machines that keep their system become nodes, and stop being nodes. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { parseDuration } from '../../agent/api/since.ts';
+import { parseDuration } from '../../agent/interface/api/since.ts';
 import type { BaseName } from '../../image-layers/layer.ts';
 import { openCache } from '../cache.ts';
 import { loadDefinition } from '../definition/load.ts';

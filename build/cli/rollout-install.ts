@@ -1,8 +1,8 @@
 /** Machines give up their system for the image. */
 import * as path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration } from '../../agent/api/since.ts';
-import { printable } from '../../agent/terminal/table.ts';
+import { printable } from '../../agent/base/terminal/table.ts';
+import { parseDuration } from '../../agent/interface/api/since.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { notADisc, readDisc } from '../rollout/install/disc.ts';

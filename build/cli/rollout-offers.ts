@@ -1,6 +1,6 @@
 /** What running nodes are given: the way into a cluster, and settings. */
 import { type Command, Option } from 'commander';
-import { settingsSchema } from '../../agent/config/settings.ts';
+import { settingsSchema } from '../../agent/base/config/settings.ts';
 import { checkDocument } from '../../settings/check.ts';
 import { readYaml } from '../../settings/yaml.ts';
 import type { Definition } from '../definition/definition.ts';

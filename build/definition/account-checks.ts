@@ -1,6 +1,7 @@
 /** Accounts and groups of `users` that a node would refuse to create: it has those names already. Pure. */
-import { SYSTEM_GROUPS } from '../../agent/accounts/system-groups.ts';
-import { isProgramName } from '../../agent/config/users.ts';
+
+import { isProgramName } from '../../agent/base/config/users.ts';
+import { SYSTEM_GROUPS } from '../../agent/cluster/accounts/system-groups.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
 import { isSystemGroup, isSystemUser } from '../../settings/system-accounts.ts';
 

@@ -1,4 +1,4 @@
-import { portConflicts } from '../../agent/config/ports.ts';
+import { portConflicts } from '../../agent/base/config/ports.ts';
 import { PORTS, RANGES } from '../../agent/workloads/k3s/config.ts';
 import { overlap, parseNetwork } from '../../settings/ipv4.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';

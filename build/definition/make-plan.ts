@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
-import type { Port } from '../../agent/config/ports.ts';
-import { settingsSchema } from '../../agent/config/settings.ts';
-import { portTable } from '../../agent/workloads/ports.ts';
+import type { Port } from '../../agent/base/config/ports.ts';
+import { settingsSchema } from '../../agent/base/config/settings.ts';
+import { portTable } from '../../agent/runtime/contract/ports.ts';
 import { WORKLOADS } from '../../agent/workloads/workloads.ts';
 import { FOLLOW_USER_DATA } from '../../firstboot/cloud-config.ts';
 import {

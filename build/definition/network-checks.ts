@@ -1,5 +1,5 @@
 /** `seed.network` against the rest of the definition, as it is written. Pure. */
-import { DEFAULT_SETTINGS } from '../../agent/config/settings.ts';
+import { DEFAULT_SETTINGS } from '../../agent/base/config/settings.ts';
 import { K3S_RANGES } from '../../agent/workloads/k3s/ranges.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
 import { addressesOf, type Device, devicesOf, listOf, mapOf } from '../../settings/netplan-devices.ts';

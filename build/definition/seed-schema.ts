@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { publicKey } from '../../agent/config/users.ts';
+import { publicKey } from '../../agent/base/config/users.ts';
 import { HOST_NAME, hostNameMistake, USER_NAME, userMistake } from '../../firstboot/names.ts';
 import { networkSchema } from '../../settings/network-config.ts';
 import { timeZoneMistake } from '../../settings/time-zones.ts';

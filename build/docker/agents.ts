@@ -1,7 +1,7 @@
 /** What the agents in the containers say of themselves. */
 
 import { z } from 'zod';
-import { targetVoters } from '../../agent/etcd/target-voters.ts';
+import { targetVoters } from '../../agent/cluster/etcd/target-voters.ts';
 import { OperatorError } from '../errors.ts';
 import type { Engine } from './engine.ts';
 
@@ -49,7 +49,7 @@ const errorSchema = z.looseObject({ error: z.looseObject({ message: z.string() }
 export type AgentStatus = z.infer<typeof statusSchema>;
 
 const ANSWER_LIMIT_MS = 20_000;
-/** What the agent last wrote, see agent/api/last-known.ts, and ms since boot. */
+/** What the agent last wrote, see agent/interface/api/last-known.ts, and ms since boot. */
 export const PRINT_STATUS = ['cat', '/run/clusteros/status.json', '/proc/uptime'];
 const writtenSchema = z.looseObject({ atMs: z.number(), status: statusSchema });
 /** An agent that is well writes it every two to four seconds. */

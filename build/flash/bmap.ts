@@ -5,7 +5,7 @@
  * Source: bmap-tools, docs and bmaptool/BmapCreate.py. The file's own digest is taken with zeros in its place.
  */
 import { createHash } from 'node:crypto';
-import { type BlockMap, type BlockRange, faultOfMap } from '../../agent/media/block-map.ts';
+import { type BlockMap, type BlockRange, faultOfMap } from '../../agent/base/media/block-map.ts';
 import { OperatorError } from '../errors.ts';
 
 const BLOCK = 4096;

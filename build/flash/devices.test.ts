@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Disk, parseLsblk } from '../../agent/media/disks.ts';
+import { type Disk, parseLsblk } from '../../agent/base/media/disks.ts';
 import { assertFlashable, assertMayWipe, deviceTable, proposed, refusals, twinWarning } from './devices.ts';
 
 function disksOf(...devices: Record<string, unknown>[]): Disk[] {

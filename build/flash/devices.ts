@@ -1,7 +1,7 @@
 /** Which devices may be flashed, and why the others may not. Pure. */
-import type { Disk } from '../../agent/media/disks.ts';
-import { bytesText } from '../../agent/media/progress.ts';
-import { isIdOf, twinsByLink } from '../../agent/media/same-disk.ts';
+import type { Disk } from '../../agent/base/media/disks.ts';
+import { bytesText } from '../../agent/base/media/progress.ts';
+import { isIdOf, twinsByLink } from '../../agent/base/media/same-disk.ts';
 import { OperatorError } from '../errors.ts';
 import { pasteable } from '../host.ts';
 

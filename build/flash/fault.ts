@@ -1,4 +1,4 @@
-import type { DeviceFault, FaultKind } from '../../agent/media/device.ts';
+import type { DeviceFault, FaultKind } from '../../agent/base/media/device.ts';
 import { type ExitName, OperatorError } from '../errors.ts';
 import { COMMAND } from '../host.ts';
 

@@ -2,11 +2,11 @@
  * Writes an image to a device and reads it back. The first 4096 bytes, which hold the partition table's beginning,
  * are written last: a stick that was pulled out in the middle has no table and starts nothing.
  */
-import { mappedBytes } from '../../agent/media/block-map.ts';
-import { type BlockDevice, DeviceFault } from '../../agent/media/device.ts';
-import { readTable } from '../../agent/media/gpt.ts';
-import { bytesText } from '../../agent/media/progress.ts';
-import { verifyRanges, writeChecked, writeRanges } from '../../agent/media/ranges.ts';
+import { mappedBytes } from '../../agent/base/media/block-map.ts';
+import { type BlockDevice, DeviceFault } from '../../agent/base/media/device.ts';
+import { readTable } from '../../agent/base/media/gpt.ts';
+import { bytesText } from '../../agent/base/media/progress.ts';
+import { verifyRanges, writeChecked, writeRanges } from '../../agent/base/media/ranges.ts';
 import type { FlashSource } from './source.ts';
 
 const MIB = 1024 * 1024;

@@ -1,9 +1,9 @@
 /** Puts a seed on the stick's CIDATA partition before the stick becomes a whole one. */
 import * as path from 'node:path';
-import type { BlockDevice } from '../../agent/media/device.ts';
-import { type Partition, readTable } from '../../agent/media/gpt.ts';
-import { writeChecked } from '../../agent/media/ranges.ts';
-import { CLOUD_FILES, entryOf, SEED_FOLDER } from '../../agent/seed/names.ts';
+import type { BlockDevice } from '../../agent/base/media/device.ts';
+import { type Partition, readTable } from '../../agent/base/media/gpt.ts';
+import { writeChecked } from '../../agent/base/media/ranges.ts';
+import { CLOUD_FILES, entryOf, SEED_FOLDER } from '../../agent/node/seed/names.ts';
 import { OperatorError } from '../errors.ts';
 import { COMMAND, files, run } from '../host.ts';
 import { readerOf } from './source.ts';

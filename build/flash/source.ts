@@ -1,6 +1,6 @@
 /** An image file as something to write: `.img` or `.img.zst`, with the block map beside it if there is one. */
 import { createHash } from 'node:crypto';
-import type { BlockMap, BlockRange, BlockSource } from '../../agent/media/block-map.ts';
+import type { BlockMap, BlockRange, BlockSource } from '../../agent/base/media/block-map.ts';
 import { OperatorError } from '../errors.ts';
 import { COMMAND, files, imageStream, pasteable } from '../host.ts';
 import { readBmap } from './bmap.ts';

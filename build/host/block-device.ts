@@ -1,2 +1,2 @@
 /** One way to disks, for the installer and for `flash`. */
-export { openBlockDevice } from '../../agent/host/block-device.ts';
+export { openBlockDevice } from '../../agent/base/host/block-device.ts';

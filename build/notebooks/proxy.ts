@@ -13,7 +13,7 @@ type ProxyFiles = Readonly<Record<string, string>>;
 
 /**
  * JupyterHub's proxy as one module, with the two kinds of files that it reads beside itself. The node agent runs it: see
- * agent/cli/notebook-proxy.ts.
+ * agent/workloads/jupyterhub/cli.ts.
  */
 export function proxyFiles(): Promise<ProxyFiles> {
   return withLockedTree(proxyFilesIn);

@@ -1,4 +1,4 @@
-import { unmet } from '../../agent/config/labels.ts';
+import { unmet } from '../../agent/base/config/labels.ts';
 import { nearestWord, shown } from '../../settings/mistakes.ts';
 import { pastedIn } from '../../settings/pasted.ts';
 import { OperatorError } from '../errors.ts';

@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { emptyRules } from '../../agent/installer/settings.ts';
+import { emptyRules } from '../../agent/node/installer/settings.ts';
 import { checkDocument } from '../../settings/check.ts';
 import type { Mistake } from '../../settings/mistakes.ts';
 import { readText } from '../../settings/text.ts';

@@ -1,5 +1,5 @@
-import type { Labels } from '../../agent/config/labels.ts';
-import type { InstallSettings } from '../../agent/installer/settings.ts';
+import type { Labels } from '../../agent/base/config/labels.ts';
+import type { InstallSettings } from '../../agent/node/installer/settings.ts';
 
 /** A host that answers on SSH, with all that the document says of it. */
 export interface Machine {

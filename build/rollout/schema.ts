@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { labelsSchema } from '../../agent/config/labels.ts';
-import { LABEL } from '../../agent/config/settings.ts';
-import { installSchema } from '../../agent/installer/settings.ts';
+import { labelsSchema } from '../../agent/base/config/labels.ts';
+import { LABEL } from '../../agent/base/config/settings.ts';
+import { installSchema } from '../../agent/node/installer/settings.ts';
 import { ACCOUNT, hostEntry } from './host-entry.ts';
 
 /**

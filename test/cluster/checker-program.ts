@@ -4,10 +4,10 @@
  */
 import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
 import * as path from 'node:path';
-import { certificateFiles } from '../../agent/consensus/certificates/files.ts';
-import { createEtcdClient } from '../../agent/etcd/client.ts';
-import { tlsFromFiles } from '../../agent/etcd/tls-files.ts';
-import { EtcdError } from '../../agent/etcd/types.ts';
+import { certificateFiles } from '../../agent/cluster/consensus/certificates/files.ts';
+import { createEtcdClient } from '../../agent/cluster/etcd/client.ts';
+import { tlsFromFiles } from '../../agent/cluster/etcd/tls-files.ts';
+import { EtcdError } from '../../agent/cluster/etcd/types.ts';
 import { clock } from '../../build/host.ts';
 
 /** The program's orders, as JSON in its only argument. */

@@ -1,7 +1,7 @@
 /** The way from machines that are on to one cluster in which everything is as it should be. */
 import { randomBytes } from 'node:crypto';
-import type { StatusDocument } from '../../agent/api/view.ts';
-import { targetVoters } from '../../agent/etcd/target-voters.ts';
+import { targetVoters } from '../../agent/cluster/etcd/target-voters.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
 import type { Machine } from './machines.ts';
 import { brief } from './status.ts';
 import { eventually } from './waits.ts';

@@ -4,13 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
-import { makeCard, parseCard, renewMac } from '../../agent/discovery/card.ts';
-import { createPeerChannel } from '../../agent/discovery/channel/channel.ts';
-import { createKeyring } from '../../agent/discovery/cluster-keys.ts';
-import { createRefusals } from '../../agent/discovery/refusals.ts';
-import { identityFromSeed } from '../../agent/identity/identity.ts';
-import { createLog } from '../../agent/log.ts';
-import type { SignedCard } from '../../agent/records/signed-card.ts';
+import { createLog } from '../../agent/base/log.ts';
+import type { SignedCard } from '../../agent/base/records/signed-card.ts';
+import { makeCard, parseCard, renewMac } from '../../agent/cluster/discovery/card.ts';
+import { createPeerChannel } from '../../agent/cluster/discovery/channel/channel.ts';
+import { createKeyring } from '../../agent/cluster/discovery/cluster-keys.ts';
+import { createRefusals } from '../../agent/cluster/discovery/refusals.ts';
+import { identityFromSeed } from '../../agent/node/identity/identity.ts';
 
 export interface Imposture {
   /** Cluster key, base64. */

@@ -1,8 +1,9 @@
 /** Who leads and who holds a role, as the machines say, and how to change the first. */
-import type { StatusDocument } from '../../agent/api/view.ts';
-import type { RoleView } from '../../agent/api/work-view.ts';
-import { stepOf } from '../../agent/config/steps.ts';
-import { certificateFiles } from '../../agent/consensus/certificates/files.ts';
+
+import { stepOf } from '../../agent/base/config/steps.ts';
+import { certificateFiles } from '../../agent/cluster/consensus/certificates/files.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
+import type { RoleView } from '../../agent/interface/api/work-view.ts';
 import type { Machine } from './machines.ts';
 import { brief } from './status.ts';
 import { eventually } from './waits.ts';

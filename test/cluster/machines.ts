@@ -3,7 +3,7 @@
  * SSH. A scenario is written against these types; a back end says in {@link Cluster.can} what it is able to do,
  * and throws from the methods that it cannot honour.
  */
-import type { StatusDocument } from '../../agent/api/view.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
 
 export const CAPABILITIES = [
   /** cutLink, restoreLink, partition, heal */

@@ -1,8 +1,8 @@
 import * as http from 'node:http';
-import type { StatusDocument } from '../../agent/api/view.ts';
-import { stepOf } from '../../agent/config/steps.ts';
-import type { Status } from '../../agent/node/status.ts';
-import { headline } from '../../agent/node/status.ts';
+import { stepOf } from '../../agent/base/config/steps.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
+import type { Status } from '../../agent/node/status/status.ts';
+import { headline } from '../../agent/node/status/status.ts';
 
 const LIMIT_MS = stepOf('slowest').answerMs;
 const LARGEST = 8 * 2 ** 20;

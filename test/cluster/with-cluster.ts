@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
-import type { StepName } from '../../agent/config/settings.ts';
+import type { StepName } from '../../agent/base/config/settings.ts';
 import { clock } from '../../build/host.ts';
 import {
   createNamespaceCluster,

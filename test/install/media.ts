@@ -1,6 +1,6 @@
 /** Live media for tests: made by the real command, kept in .cache/ of the clone, and copied for each machine. */
 import * as path from 'node:path';
-import { readTable } from '../../agent/media/gpt.ts';
+import { readTable } from '../../agent/base/media/gpt.ts';
 import { files, run } from '../../build/host.ts';
 import type { DiskSpec } from '../../qemu/argv.ts';
 import { buildWithCli, TEST_IMAGES } from '../images.ts';

@@ -1,7 +1,7 @@
 /** Two machines on one Ethernet: one is installed and is a node, the other is installed later and joins it. */
 import assert from 'node:assert/strict';
-import type { StatusDocument } from '../../agent/api/view.ts';
-import { targetVoters } from '../../agent/etcd/target-voters.ts';
+import { targetVoters } from '../../agent/cluster/etcd/target-voters.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
 import type { Machine } from '../../qemu/machine.ts';
 import { createSwitch } from '../../qemu/network.ts';
 import { whyUnsettled } from '../cluster/forming.ts';

@@ -1,7 +1,7 @@
 /** Moments of an installation at which power is cut, and what is on the disk then. */
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
-import { hasProtectiveMbr, readTable } from '../../agent/media/gpt.ts';
+import { hasProtectiveMbr, readTable } from '../../agent/base/media/gpt.ts';
 import { clock, files, run } from '../../build/host.ts';
 import type { DiskSpec } from '../../qemu/argv.ts';
 import type { Machine } from '../../qemu/machine.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
-import type { StatusDocument } from '../../agent/api/view.ts';
+import type { StatusDocument } from '../../agent/interface/api/view.ts';
 import { findEngine } from '../../build/docker/engine.ts';
 import { seedFolderOf } from '../../build/docker/state.ts';
 import { run, tryRun } from '../../build/host.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { isUnfinished } from '../../agent/media/write.ts';
+import { isUnfinished } from '../../agent/base/media/write.ts';
 import { run } from '../../build/host.ts';
 import type { FirmwareKind } from '../../qemu/argv.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';

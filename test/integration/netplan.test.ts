@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { KEPT_NETWORK_CONFIG } from '../../agent/seed/names.ts';
+import { KEPT_NETWORK_CONFIG } from '../../agent/node/seed/names.ts';
 import { run } from '../../build/host.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';

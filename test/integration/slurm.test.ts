@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { stepOf, USUAL } from '../../agent/config/steps.ts';
+import { stepOf, USUAL } from '../../agent/base/config/steps.ts';
 import { clock } from '../../build/host.ts';
 import { chance } from '../chance.ts';
 import type { DockerCluster } from '../cluster/docker/cluster.ts';

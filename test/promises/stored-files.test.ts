@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, globSync, mkdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { settingsSchema } from '../../agent/config/settings.ts';
-import { infoOf } from '../../agent/node/info.ts';
-import { readFacts } from '../../agent/node/node-facts.ts';
+import { settingsSchema } from '../../agent/base/config/settings.ts';
+import { readFacts } from '../../agent/node/status/facts.ts';
+import { infoOf } from '../../agent/node/status/info.ts';
 import { makeSandbox } from '../../agent/testing/sandbox.ts';
 import { readHostFacts } from '../../build/definition/host-facts.ts';
 import { loadDefinition } from '../../build/definition/load.ts';

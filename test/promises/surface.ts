@@ -12,8 +12,8 @@ const DOCUMENT = 'JSON of ';
 const REQUIRED = 'required flags and settings';
 const SCHEMAS = {
   'cluster.yaml': ['build/definition/schema.ts', 'definitionSchema'],
-  'node.yaml': ['agent/config/settings.ts', 'settingsSchema'],
-  'install.yaml': ['agent/installer/settings.ts', 'installSchema'],
+  'node.yaml': ['agent/base/config/settings.ts', 'settingsSchema'],
+  'install.yaml': ['agent/node/installer/settings.ts', 'installSchema'],
   'machines.yaml': ['build/rollout/schema.ts', 'inventorySchema'],
 };
 
@@ -22,7 +22,7 @@ export async function surfaceOf(root: string): Promise<Surface> {
   const surface: Surface = new Map();
   const required: string[] = [];
   const programs = {
-    agent: (await load('agent/cli/program.ts')).makeProgram({}, () => {}),
+    'agent/base': (await load('agent/interface/cli/program.ts')).makeProgram({}, () => {}),
     build: (await load('build/cli/program.ts')).makeProgram({}),
   };
   for (const [folder, program] of Object.entries(programs)) {
@@ -31,7 +31,7 @@ export async function surfaceOf(root: string): Promise<Surface> {
     surface.set(`commands of ${program.name()}`, commandsOf(program, program.name(), required));
     surface.set(`exit codes of ${program.name()}`, exits);
   }
-  const { ROUTES, STATUS_ROUTES } = await load('agent/api/routes.ts');
+  const { ROUTES, STATUS_ROUTES } = await load('agent/interface/api/routes.ts');
   const routes = (all) => all.map(({ method, path: route }) => `${method} ${route}`);
   surface.set('routes', routes(ROUTES));
   surface.set('routes of the read-only socket', routes(STATUS_ROUTES));

@@ -4,7 +4,7 @@ import { SyntaxKind } from 'typescript/unstable/ast';
 import { API, SignatureKind, SymbolFlags, TypeFlags } from 'typescript/unstable/sync';
 
 const PRINTING =
-  /^(agent\/(cli|api)|build\/cli)\/(?!.*(\.test\.ts$|\/testing\/))|^(agent|build)\/errors\.ts$/;
+  /^(agent\/interface\/(cli|api|operations)|agent\/workloads(?=.*\/(cli|operations)\b)|build\/cli)\/(?!.*(\.test\.ts$|\/testing\/))|^(agent\/base|build)\/errors\.ts$/;
 /** Which argument of these functions is the document. */
 const ARGUMENT = { printResult: 2, answer: 0, emit: 0, ok: 0 };
 /** Their results are documents, whatever they are declared as. */

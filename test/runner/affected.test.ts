@@ -22,7 +22,7 @@ const SOME = ['cluster/failover', 'kexec', 'nvidia', 'slurm'].map(
 const reachedBy = (file: string) => affected(tree, [file], SOME).map((it) => path.basename(it, '.test.ts'));
 
 test('a change of the agent reaches whatever runs an agent, through bundle and image', () => {
-  assert.deepEqual(reachedBy('agent/roles/lease.ts'), ['failover', 'kexec', 'nvidia', 'slurm']);
+  assert.deepEqual(reachedBy('agent/runtime/roles/lease.ts'), ['failover', 'kexec', 'nvidia', 'slurm']);
   assert.deepEqual(reachedBy('package.json'), ['failover', 'kexec', 'nvidia', 'slurm']);
 });
 
@@ -39,14 +39,18 @@ test('a helper reaches the tests that use it, and the manual only the checks of 
 });
 
 test('a deleted file reaches those that still import it', () => {
-  const without = new Map([...tree].filter(([file]) => file !== 'agent/metrics/render.ts'));
-  assert.ok(affected(without, ['agent/metrics/render.ts'], tests).includes('agent/metrics/metrics.test.ts'));
+  const without = new Map([...tree].filter(([file]) => file !== 'agent/interface/metrics/render.ts'));
+  assert.ok(
+    affected(without, ['agent/interface/metrics/render.ts'], tests).includes(
+      'agent/interface/metrics/metrics.test.ts',
+    ),
+  );
 });
 
 test('a page, an example or a notice reaches the tests that read it', () => {
   for (const [file, reader] of [
     ['docs/events.md', 'build/events.test.ts'],
-    ['docs/architecture.md', 'agent/cluster/graph.test.ts'],
+    ['docs/architecture.md', 'agent/program/graph.test.ts'],
     ['docs/agent.md', 'test/promises/surface.test.ts'],
     ['docs/clusteros-build.1', 'test/reference.test.ts'],
     ['examples/frozen.yaml', 'build/definition/schema.test.ts'],

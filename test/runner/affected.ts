@@ -18,7 +18,7 @@ const OF_TYPES = /^(?:import|export) type [^;]*;/gm;
 
 /** Code that runs only where a definition or a setting asks for it, by the word that a test needs for that. */
 const OPTIONAL: Readonly<Record<string, RegExp>> = {
-  accounting: /^(image-layers\/accounting|agent\/workloads\/slurm-accounting\/)/,
+  accounting: /^(image-layers\/accounting|agent\/workloads\/slurm\/accounting\/)/,
   home: /^(image-layers\/home|agent\/workloads\/home\/)/,
   jupyterhub: /^(image-layers\/jupyterhub|agent\/workloads\/jupyterhub\/|build\/notebooks\/)/,
   k3s: /^(image-layers\/k3s|agent\/workloads\/k3s\/)/,

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { Authority } from '../../consensus/certificates/certificate.ts';
-import { isFor, mint, type Subject } from '../../consensus/certificates/leaf.ts';
+import type { Authority } from '../../cluster/consensus/certificates/certificate.ts';
+import { isFor, mint, type Subject } from '../../cluster/consensus/certificates/leaf.ts';
 
 const DAY_MS = 86_400_000;
 /** Apple's systems accept 825 days at most, and other browsers may follow with less. */

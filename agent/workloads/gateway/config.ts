@@ -1,7 +1,7 @@
 import { withPort } from '../../../settings/ip-address.ts';
-import { type Exposable, exposedPorts } from '../../config/expose.ts';
-import type { Settings } from '../../config/settings.ts';
-import { serviceAddress } from '../../mesh/address.ts';
+import { type Exposable, exposedPorts } from '../../base/config/expose.ts';
+import type { Settings } from '../../base/config/settings.ts';
+import { serviceAddress } from '../../cluster/mesh/address.ts';
 import { JUPYTER } from '../jupyterhub/config.ts';
 import { API_ADDRESS, PORTS } from '../k3s/config.ts';
 import { PAGE } from '../page/workload.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { settingsSchema } from '../../config/settings.ts';
-import { lanLinks } from '../../discovery/links.ts';
+import { settingsSchema } from '../../base/config/settings.ts';
+import { lanLinks } from '../../cluster/discovery/links.ts';
 import { linkFor } from './lan-address.ts';
 
 const OWN = { family: 'IPv4', address: '192.168.1.7', prefix: 24 } as const;

@@ -1,12 +1,12 @@
 import { bitsOf, isOnLink, sameAddress, withPort } from '../../../settings/ip-address.ts';
 import { parseNetwork } from '../../../settings/ipv4.ts';
-import { exposedPorts } from '../../config/expose.ts';
-import type { Link } from '../../engine/resources.ts';
-import { AgentError } from '../../errors.ts';
-import { clock, programs, tcp, udpSend } from '../../host.ts';
-import { createAddressHolder } from '../../mesh/service-address.ts';
-import { leaseEndMs } from '../lease-file.ts';
-import type { Role, RoleContext } from '../workload.ts';
+import { exposedPorts } from '../../base/config/expose.ts';
+import { AgentError } from '../../base/errors.ts';
+import { clock, programs, tcp, udpSend } from '../../base/host.ts';
+import type { Link } from '../../cluster/engine/resources.ts';
+import { createAddressHolder } from '../../cluster/mesh/service-address.ts';
+import { leaseEndMs } from '../../runtime/contract/lease-file.ts';
+import type { Role, RoleContext } from '../../runtime/contract/workload.ts';
 
 const ARPING = '/usr/bin/arping';
 /** Does the same for IPv6, in an image with the layer `gateway`. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_SETTINGS, settingsSchema } from '../../config/settings.ts';
-import type { SignedCard } from '../../records/signed-card.ts';
+import { DEFAULT_SETTINGS, settingsSchema } from '../../base/config/settings.ts';
+import type { SignedCard } from '../../base/records/signed-card.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
-import type { NodeContext } from '../workload.ts';
 import { createGateway, expiry } from './workload.ts';
 
 const unused = () => assert.fail('the gateway needs none of it');

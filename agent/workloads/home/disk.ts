@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { BACKUP_MARK, SHARED_HOMES } from '../../config/home.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { parseValue } from '../../records/records.ts';
+import { BACKUP_MARK, SHARED_HOMES } from '../../base/config/home.ts';
+import { parseValue } from '../../base/records/records.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
 
 /** What `check-homes` reports each minute. */
 const reportSchema = z.object({

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../config/settings.ts';
-import type { Registry } from '../../registry/registry.ts';
+import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
+import type { Registry } from '../../cluster/registry/registry.ts';
 import { afterStep, type HomeRecord, stepOf } from './move.ts';
-import { createHomeOrders } from './orders.ts';
+import { createHomeOrders } from './operations.ts';
 import { nodesIn, planHome } from './plan.ts';
 import { homeUnits } from './units.ts';
 

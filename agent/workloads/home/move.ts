@@ -1,7 +1,7 @@
 /** A move of the home directories to another node. Its record is in etcd, so it goes on after a restart of either node. */
 import * as z from 'zod';
-import { nodeId, parseValue } from '../../records/records.ts';
-import type { Registry } from '../../registry/registry.ts';
+import { nodeId, parseValue } from '../../base/records/records.ts';
+import type { Registry } from '../../cluster/registry/registry.ts';
 
 /**
  * The server lets the target read (`offer`), which copies while people work (`copy`). The server takes no more writes

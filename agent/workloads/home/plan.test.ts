@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readDocument } from '../../config/document.ts';
-import { DEFAULT_SETTINGS } from '../../config/settings.ts';
+import { readDocument } from '../../base/config/document.ts';
+import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import { type KnownNode, planHome, serverOf } from './plan.ts';
 
 const { mount: NONE } = DEFAULT_SETTINGS.workloads.home;

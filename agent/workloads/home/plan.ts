@@ -1,8 +1,8 @@
-import { type Labels, unmet } from '../../config/labels.ts';
-import type { WorkloadSettings } from '../../config/workloads.ts';
-import { nodeLabels } from '../../registry/node-labels.ts';
-import type { Registry } from '../../registry/registry.ts';
-import type { Obstacle } from '../workload.ts';
+import { type Labels, unmet } from '../../base/config/labels.ts';
+import type { WorkloadSettings } from '../../base/config/workloads.ts';
+import { nodeLabels } from '../../cluster/registry/node-labels.ts';
+import type { Registry } from '../../cluster/registry/registry.ts';
+import type { Obstacle } from '../../runtime/contract/workload.ts';
 import type { HomeRecord } from './move.ts';
 
 type HomeSettings = WorkloadSettings['home'];

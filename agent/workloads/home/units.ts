@@ -1,6 +1,6 @@
-import { HOME_STORE, MOUNT_HOME } from '../../config/home.ts';
-import { digestOfConfig } from '../../engine/child-units.ts';
-import type { NodeContext, NodeUnit } from '../workload.ts';
+import { HOME_STORE, MOUNT_HOME } from '../../base/config/home.ts';
+import { digestOfConfig } from '../../cluster/engine/child-units.ts';
+import type { NodeContext, NodeUnit } from '../../runtime/contract/workload.ts';
 import { type HomeRecord, stepOf } from './move.ts';
 import type { HomePlan, KnownNode } from './plan.ts';
 

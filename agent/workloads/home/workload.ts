@@ -1,8 +1,8 @@
 import * as path from 'node:path';
-import { MOUNT_HOME } from '../../config/home.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { clock, files, tcp } from '../../host.ts';
-import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
+import { MOUNT_HOME } from '../../base/config/home.ts';
+import { clock, files, tcp } from '../../base/host.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { backupHint, diskConditions } from './disk.ts';
 import { afterStep, recordIn, STEP_WORDS, stepOf } from './move.ts';
 import { type HomePlan, nodesIn, planHome, serverOf } from './plan.ts';

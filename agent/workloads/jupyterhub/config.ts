@@ -1,5 +1,5 @@
 /** What JupyterHub is configured with; the rest is in image-layers/jupyterhub-hub.ts. Pure. */
-import type { Settings } from '../../config/settings.ts';
+import type { Settings } from '../../base/config/settings.ts';
 
 /** 10.42.255.5:8000 */
 export const JUPYTER = { address: 5, port: 8000 } as const;

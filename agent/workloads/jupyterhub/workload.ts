@@ -1,11 +1,11 @@
 import * as path from 'node:path';
-import { digestOfConfig } from '../../engine/child-units.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { children, clock, files, web } from '../../host.ts';
+import { children, clock, files, web } from '../../base/host.ts';
+import { digestOfConfig } from '../../cluster/engine/child-units.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import type { Role, RoleContext } from '../../runtime/contract/workload.ts';
 import { createAccess, HUB_ACCESS } from '../k3s/access.ts';
 import { SERVER } from '../k3s/seats.ts';
 import { CONTROLLER, SLURMD } from '../slurm/node.ts';
-import type { Role, RoleContext } from '../workload.ts';
 import { HUB_PORT, JUPYTER, renderHubSettings } from './config.ts';
 
 const ROLE = 'jupyterhub';

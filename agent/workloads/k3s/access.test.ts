@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { DEFAULT_SETTINGS } from '../../config/settings.ts';
+import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { IDS } from '../../testing/snapshot.ts';
-import type { NodeContext } from '../workload.ts';
 import { createAccess, forHost, kubeconfigText } from './access.ts';
 import { placesIn } from './membership.ts';
 

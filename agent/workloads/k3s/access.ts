@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { disabledAccount, unknownAccount } from '../../accounts/names.ts';
-import { AgentError } from '../../errors.ts';
-import { clock, files } from '../../host.ts';
-import { accountName } from '../../records/records.ts';
-import type { NodeContext } from '../workload.ts';
+import { AgentError } from '../../base/errors.ts';
+import { clock, files } from '../../base/host.ts';
+import { accountName } from '../../base/records/records.ts';
+import { disabledAccount, unknownAccount } from '../../cluster/accounts/names.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { askServers } from './ask-servers.ts';
 import { apiUrl, NAME, type Places } from './config.ts';
 import { ADMIN_GRANT, userGrant } from './grants.ts';

@@ -1,7 +1,7 @@
-import { ownCardOf } from '../../discovery/own-card.ts';
-import { expected } from '../../errors.ts';
-import { tcp } from '../../host.ts';
-import type { NodeWorkload } from '../workload.ts';
+import { expected } from '../../base/errors.ts';
+import { tcp } from '../../base/host.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import type { NodeWorkload } from '../../runtime/contract/workload.ts';
 import { createAccess } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
 import { type Membership, markOf, mayStart, membershipOf, placesIn } from './membership.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Resources } from '../../engine/resources.ts';
+import type { Resources } from '../../cluster/engine/resources.ts';
+import type { RoleContext } from '../../runtime/contract/workload.ts';
 import { IDS, NAMES, sampleSnapshot } from '../../testing/snapshot.ts';
-import type { RoleContext } from '../workload.ts';
 import { createK3sApi } from './api.ts';
 import type { Kube } from './kube.ts';
 

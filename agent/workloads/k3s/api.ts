@@ -1,10 +1,10 @@
-import { enabledIds } from '../../accounts/kept-accounts.ts';
-import { allCardsOf } from '../../discovery/own-card.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { expected } from '../../errors.ts';
-import { clock } from '../../host.ts';
-import { until } from '../until.ts';
-import type { Role, RoleContext } from '../workload.ts';
+import { expected } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
+import { enabledIds } from '../../cluster/accounts/kept-accounts.ts';
+import { allCardsOf } from '../../cluster/discovery/own-card.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import { until } from '../../runtime/contract/poll.ts';
+import type { Role, RoleContext } from '../../runtime/contract/workload.ts';
 import { API_ADDRESS, K3S, NAME } from './config.ts';
 import { createKube, type Kube } from './kube.ts';
 import type { KubeNode } from './kube-answers.ts';

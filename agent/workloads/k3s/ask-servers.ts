@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import type { NodeContext } from '../workload.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { serversIn } from './seats.ts';
 
 /** The first answer of a server that has the wanted form; one that cannot answer sends an empty one. */

@@ -2,11 +2,12 @@
  * Each node sends its own connections to the API's address to one server that works, by a rule of nftables. That spreads
  * the nodes over the servers, and nobody waits for the lease of a dead holder. A node without a rule reaches the holder.
  */
-import { allCardsOf } from '../../discovery/own-card.ts';
-import { expected } from '../../errors.ts';
-import { nft } from '../../mesh/nftables.ts';
-import { rank } from '../rank.ts';
-import type { NodeContext } from '../workload.ts';
+
+import { expected } from '../../base/errors.ts';
+import { allCardsOf } from '../../cluster/discovery/own-card.ts';
+import { nft } from '../../cluster/mesh/nftables.ts';
+import { rank } from '../../runtime/contract/rank.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { apiAddress, BALANCE_TABLE, PORTS } from './config.ts';
 import { connectionTo } from './kube-connection.ts';
 import { placesIn } from './membership.ts';

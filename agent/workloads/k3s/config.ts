@@ -1,7 +1,7 @@
-import type { Settings } from '../../config/settings.ts';
-import { K3S_COMPONENTS } from '../../config/workloads.ts';
-import { serviceAddress } from '../../mesh/address.ts';
-import type { NodeUnit } from '../workload.ts';
+import type { Settings } from '../../base/config/settings.ts';
+import { K3S_COMPONENTS } from '../../base/config/workloads.ts';
+import { serviceAddress } from '../../cluster/mesh/address.ts';
+import type { NodeUnit } from '../../runtime/contract/workload.ts';
 
 /** In an image with the layer `k3s`; see image-layers/k3s-files.ts. */
 const FOLDER = '/usr/lib/clusteros/k3s';

@@ -1,7 +1,7 @@
 /** What the API of Kubernetes answers, checked and reduced to what the agent needs. Pure. */
 import * as z from 'zod';
-import type { Labels } from '../../config/labels.ts';
-import { AgentError } from '../../errors.ts';
+import type { Labels } from '../../base/config/labels.ts';
+import { AgentError } from '../../base/errors.ts';
 import { ID_LABEL, LEAVING_LABEL } from './config.ts';
 
 /** A node as Kubernetes has it. */

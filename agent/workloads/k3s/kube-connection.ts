@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { files, httpsJson } from '../../host.ts';
+import { files, httpsJson } from '../../base/host.ts';
 import { noAnswer } from './kube-answers.ts';
 
 const LIMIT = 16 * 1024;

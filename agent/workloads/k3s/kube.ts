@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { LabelChanges } from '../../config/labels.ts';
-import { AgentError } from '../../errors.ts';
-import { clock } from '../../host.ts';
+import type { LabelChanges } from '../../base/config/labels.ts';
+import { AgentError } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
 import { LEAVING_LABEL, PORTS } from './config.ts';
 import { planEvictions } from './evictions.ts';
 import { ACCOUNT_LABEL, type Grant, HUB, SERVICE_ACCOUNTS } from './grants.ts';

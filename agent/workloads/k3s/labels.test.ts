@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LabelChanges } from '../../config/labels.ts';
+import type { LabelChanges } from '../../base/config/labels.ts';
 import { followLabels, labelChanges } from './labels.ts';
 
 test('labels of Cluster-OS are set, changed and removed; those of others stay', () => {

@@ -1,6 +1,6 @@
-import type { LabelChanges, Labels } from '../../config/labels.ts';
-import { nodeLabels } from '../../registry/node-labels.ts';
-import type { Registry } from '../../registry/registry.ts';
+import type { LabelChanges, Labels } from '../../base/config/labels.ts';
+import { nodeLabels } from '../../cluster/registry/node-labels.ts';
+import type { Registry } from '../../cluster/registry/registry.ts';
 import { ID_LABEL, LABELS, LEAVING_LABEL } from './config.ts';
 import type { Kube } from './kube.ts';
 import type { KubeNode } from './kube-answers.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { IDS } from '../../testing/snapshot.ts';
-import type { NodeContext } from '../workload.ts';
 import { createEvacuation } from './leaving.ts';
 
 test('a node that leaves waits for the pods that a budget holds, and names them', async () => {

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { clock } from '../../host.ts';
-import { until } from '../until.ts';
-import type { NodeContext } from '../workload.ts';
+import { clock } from '../../base/host.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import { until } from '../../runtime/contract/poll.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { askServers } from './ask-servers.ts';
 import type { Kube } from './kube.ts';
 import { serversIn } from './seats.ts';

@@ -1,10 +1,10 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { ownCardOf } from '../../discovery/own-card.ts';
-import { files } from '../../host.ts';
-import { readRecord } from '../../own-record.ts';
-import type { Paths } from '../../paths.ts';
-import type { NodeContext, Obstacle } from '../workload.ts';
+import { files } from '../../base/host.ts';
+import { readRecord } from '../../base/own-record.ts';
+import type { Paths } from '../../base/paths.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import type { NodeContext, Obstacle } from '../../runtime/contract/workload.ts';
 import { agentConfig, type Node, type Places, serverConfig } from './config.ts';
 import type { Seats } from './seats.ts';
 

@@ -1,6 +1,6 @@
 import type { OwnRange } from '../../../settings/ranges.ts';
-import type { Settings } from '../../config/settings.ts';
-import { files } from '../../host.ts';
+import type { Settings } from '../../base/config/settings.ts';
+import { files } from '../../base/host.ts';
 import { K3S, RANGES } from './config.ts';
 
 const fix = "use another network or a narrower route, or do without k3s: Kubernetes' ranges are fixed";

@@ -1,6 +1,6 @@
 import { parseNetwork } from '../../../settings/ipv4.ts';
-import { links } from '../../host.ts';
-import { ip } from '../../mesh/interface.ts';
+import { links } from '../../base/host.ts';
+import { ip } from '../../cluster/mesh/interface.ts';
 import { RANGES } from './config.ts';
 
 /**

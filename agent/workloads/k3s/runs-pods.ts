@@ -1,5 +1,5 @@
-import { expected } from '../../errors.ts';
-import type { NodeWorkload } from '../workload.ts';
+import { expected } from '../../base/errors.ts';
+import type { NodeWorkload } from '../../runtime/contract/workload.ts';
 import { createBalance } from './balance.ts';
 import { cleanUpUnit } from './config.ts';
 import { createEvacuation } from './leaving.ts';

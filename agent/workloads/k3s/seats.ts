@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { unmet } from '../../config/labels.ts';
-import type { View } from '../../engine/controller.ts';
-import { nodeId, parseValue } from '../../records/records.ts';
-import { nodeLabels } from '../../registry/node-labels.ts';
+import { unmet } from '../../base/config/labels.ts';
+import { nodeId, parseValue } from '../../base/records/records.ts';
+import type { View } from '../../cluster/engine/controller.ts';
+import { nodeLabels } from '../../cluster/registry/node-labels.ts';
 
 /** Whose record it is, and whose place its servers have. */
 export const SERVER = 'k3s-server';

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { ownCardOf } from '../../discovery/own-card.ts';
-import { expected } from '../../errors.ts';
-import { clock } from '../../host.ts';
-import type { NodeContext, NodeWorkload, Obstacle } from '../workload.ts';
+import { expected } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { ACCESS, HUB_ACCESS, personSchema, USER_ACCESS } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
 import { ADMIN_GRANT, HUB_GRANT, userGrant } from './grants.ts';

@@ -1,6 +1,6 @@
-import type { FoundCondition } from '../../engine/controller.ts';
-import { WORDS_LIMIT } from '../../records/records.ts';
-import type { RoleReport } from '../../registry/registry.ts';
+import { WORDS_LIMIT } from '../../base/records/records.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import type { RoleReport } from '../../cluster/registry/registry.ts';
 import type { KubeNode, KubePod } from './kube-answers.ts';
 
 export interface Work {

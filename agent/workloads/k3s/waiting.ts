@@ -1,4 +1,4 @@
-import type { NodeContext, Obstacle } from '../workload.ts';
+import type { NodeContext, Obstacle } from '../../runtime/contract/workload.ts';
 
 /** k3s logs these at the level `info`, and retries without end (1.34). */
 const WAITS =

@@ -1,4 +1,4 @@
-import type { NodeWorkload } from '../workload.ts';
+import type { NodeWorkload } from '../../runtime/contract/workload.ts';
 
 const PROGRAM = '/usr/bin/prometheus-node-exporter';
 

@@ -1,5 +1,5 @@
-import { stepOf } from '../../config/steps.ts';
-import { web } from '../../host.ts';
+import { stepOf } from '../../base/config/steps.ts';
+import { web } from '../../base/host.ts';
 
 /** The time for an answer on the slowest machines: callers use their own, shorter limits. */
 const LONGEST_MS = stepOf('slowest').answerMs;

@@ -4,7 +4,7 @@ import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { boottime, unixSocket, web } from '../../host.ts';
+import { boottime, unixSocket, web } from '../../base/host.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { askPage } from './health.ts';
 import { createAnswer, servePage } from './serve.ts';

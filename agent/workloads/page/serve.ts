@@ -1,7 +1,7 @@
-import { stepOf } from '../../config/steps.ts';
-import type { Page } from '../../host/web.ts';
-import { boottime, clock, unixSocket, web } from '../../host.ts';
-import { leaseEndMs } from '../lease-file.ts';
+import { stepOf } from '../../base/config/steps.ts';
+import type { Page } from '../../base/host/web.ts';
+import { boottime, clock, unixSocket, web } from '../../base/host.ts';
+import { leaseEndMs } from '../../runtime/contract/lease-file.ts';
 import { pageDocument } from './document.ts';
 import { renderPage } from './render.ts';
 

@@ -1,5 +1,5 @@
-import { processes } from '../../host.ts';
-import type { Role } from '../workload.ts';
+import { processes } from '../../base/host.ts';
+import type { Role } from '../../runtime/contract/workload.ts';
 import { askPage } from './health.ts';
 
 /** 10.42.255.1:80 */

@@ -1,4 +1,4 @@
-import { tcp } from '../../host.ts';
+import { tcp } from '../../base/host.ts';
 
 const ANSWER_MS = 5_000;
 

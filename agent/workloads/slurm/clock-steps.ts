@@ -1,6 +1,6 @@
 /** slurmctld times its work and its jobs by the wall clock: when that is set back, both wait until it has caught up. */
-import { clock } from '../../host.ts';
-import { bootedAtMs } from '../../time/booted-at.ts';
+import { clock } from '../../base/host.ts';
+import { bootedAtMs } from '../../cluster/time/booted-at.ts';
 import type { Ask } from './departed.ts';
 
 interface ClockSteps {

@@ -1,4 +1,4 @@
-import type { RoleContext } from '../workload.ts';
+import type { RoleContext } from '../../runtime/contract/workload.ts';
 
 /** By which SLURM, and its accounting, know the cluster. */
 export function clusterNameOf({ view }: Pick<RoleContext, 'view'>): string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../config/settings.ts';
+import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import { renderSlurmConf } from './config.ts';
 import { isWholeAgain, stateOf, troubleWith, wasSilent } from './node-state.ts';
 

@@ -1,16 +1,16 @@
-import { allCardsOf, ownCardOf } from '../../discovery/own-card.ts';
-import { AgentError, expected } from '../../errors.ts';
-import { clock, files, programs } from '../../host.ts';
-import { until } from '../until.ts';
-import type { Role, RoleContext } from '../workload.ts';
+import { AgentError, expected } from '../../base/errors.ts';
+import { clock, files, programs } from '../../base/host.ts';
+import { allCardsOf, ownCardOf } from '../../cluster/discovery/own-card.ts';
+import { until } from '../../runtime/contract/poll.ts';
+import type { Role, RoleContext } from '../../runtime/contract/workload.ts';
 import { answers } from './answers.ts';
 import { createClockSteps } from './clock-steps.ts';
-import { configFile, STATE, slurm, stateFolder } from './commands.ts';
 import { PORTS } from './config.ts';
 import { type Ask, removeDeparted } from './departed.ts';
 import { createKeyPause } from './key-pause.ts';
 import { CONTROLLER, CONTROLLER_ADDRESS } from './node.ts';
-import { listLeft, type Unasked } from './recovery/left-behind.ts';
+import { configFile, STATE, slurm, stateFolder } from './programs.ts';
+import { createStrays } from './recovery/orphan-jobs.ts';
 import { recover } from './recovery/recover.ts';
 import {
   type Crash,
@@ -20,7 +20,7 @@ import {
   lastJobIn,
   putScriptsAside,
 } from './recovery/scripts.ts';
-import { createStrays } from './recovery/strays.ts';
+import { listLeft, type Unasked } from './recovery/uncommitted-jobs.ts';
 import { createSubmitUnlaunched } from './recovery/unlaunched.ts';
 import { requeueUnsent } from './recovery/unsent.ts';
 import { createConfiguration } from './settings/configuration.ts';

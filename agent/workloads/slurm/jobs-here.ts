@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { clock, commandLines, files, folderWatch } from '../../host.ts';
+import { clock, commandLines, files, folderWatch } from '../../base/host.ts';
 import { NODE_SPOOL } from './config.ts';
 
 /** Kind of the question to nodes; see `RoleContext.ask`. */

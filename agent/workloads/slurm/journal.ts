@@ -1,4 +1,4 @@
-import { programs } from '../../host.ts';
+import { programs } from '../../base/host.ts';
 
 export interface Said {
   /** ms since the epoch */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createKeyNews } from '../key-change.ts';
-import type { RoleContext } from '../workload.ts';
+import { createKeyNews } from '../../runtime/contract/key-change.ts';
+import type { RoleContext } from '../../runtime/contract/workload.ts';
 import { createKeyPause } from './key-pause.ts';
 
 const key = Buffer.alloc(32);

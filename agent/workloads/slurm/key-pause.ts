@@ -1,5 +1,5 @@
-import { clock } from '../../host.ts';
-import type { KeyChange, RoleContext } from '../workload.ts';
+import { clock } from '../../base/host.ts';
+import type { KeyChange, RoleContext } from '../../runtime/contract/workload.ts';
 
 /** For all munges to change; a node that does not follow keeps the queue waiting no longer. */
 const LIMIT_MS = 60_000;

@@ -1,8 +1,8 @@
-import { changedLabels } from '../../config/labels.ts';
-import { ownCardOf } from '../../discovery/own-card.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { isFullDisk } from '../room.ts';
-import type { NodeContext } from '../workload.ts';
+import { changedLabels } from '../../base/config/labels.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import { isFullDisk } from '../../runtime/contract/disk-space.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 
 /** Of a node that left: it takes jobs again when it comes back. */
 export const LEFT = 'left the cluster';

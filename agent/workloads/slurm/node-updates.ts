@@ -1,14 +1,14 @@
 /** What a node tells the controller about itself. */
 import * as path from 'node:path';
-import { ownCardOf } from '../../discovery/own-card.ts';
-import { expected } from '../../errors.ts';
-import { commandLines } from '../../host.ts';
-import { hasRoom } from '../room.ts';
-import type { NodeContext } from '../workload.ts';
-import { slurm } from './commands.ts';
+import { expected } from '../../base/errors.ts';
+import { commandLines } from '../../base/host.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import { hasRoom } from '../../runtime/contract/disk-space.ts';
+import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { NODE_SPOOL } from './config.ts';
 import type { Ask } from './departed.ts';
 import { isWholeAgain, LEFT, type NodeState, SHUTS_DOWN, stateOf } from './node-state.ts';
+import { slurm } from './programs.ts';
 
 interface OwnNode {
   readonly name: string;

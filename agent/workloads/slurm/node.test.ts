@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../config/settings.ts';
+import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
+import type { NodeContext, NodeWorkload } from '../../runtime/contract/workload.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
-import type { NodeContext, NodeWorkload } from '../workload.ts';
 import { NOT_LOOKED_AT } from './hardware/hardware.ts';
 import { createSlurmNode } from './node.ts';
-import { LEFT_BEHIND } from './recovery/left-behind.ts';
+import { LEFT_BEHIND } from './recovery/uncommitted-jobs.ts';
 
 test('slurmd is queried for its jobs once for each controller, and not while it starts', async (t) => {
   let nowMs = 0;

@@ -1,13 +1,12 @@
 import * as path from 'node:path';
-import { sharesHomes } from '../../config/home.ts';
-import type { Port } from '../../config/ports.ts';
-import { ownCardOf } from '../../discovery/own-card.ts';
-import type { FoundCondition } from '../../engine/controller.ts';
-import { expected } from '../../errors.ts';
-import { clock, files } from '../../host.ts';
-import { serviceAddress } from '../../mesh/address.ts';
-import type { NodeContext, NodeUnit, NodeWorkload, Obstacle } from '../workload.ts';
-import { configFolder, slurm, stateFolder } from './commands.ts';
+import { sharesHomes } from '../../base/config/home.ts';
+import type { Port } from '../../base/config/ports.ts';
+import { expected } from '../../base/errors.ts';
+import { clock, files } from '../../base/host.ts';
+import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import { serviceAddress } from '../../cluster/mesh/address.ts';
+import type { NodeContext, NodeUnit, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { GPUS_FILE, PORTS } from './config.ts';
 import { type Ask, forgetNode } from './departed.ts';
 import { findHardware } from './hardware/find-hardware.ts';
@@ -16,8 +15,9 @@ import { type Hardware, hasGrown, NOT_LOOKED_AT, registrationOf } from './hardwa
 import { COMPLETED_HERE, createJobsHere, JOBS_HERE, UNSEEN_HERE } from './jobs-here.ts';
 import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
+import { configFolder, slurm, stateFolder } from './programs.ts';
 import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
-import { completedHere, LEFT_BEHIND, leftHere } from './recovery/left-behind.ts';
+import { completedHere, LEFT_BEHIND, leftHere } from './recovery/uncommitted-jobs.ts';
 
 export const SLURMD = '/usr/sbin/slurmd';
 export const CONTROLLER = 'slurm-controller';

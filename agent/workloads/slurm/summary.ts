@@ -1,5 +1,5 @@
-import { WORDS_LIMIT } from '../../records/records.ts';
-import type { RoleReport } from '../../registry/registry.ts';
+import { WORDS_LIMIT } from '../../base/records/records.ts';
+import type { RoleReport } from '../../cluster/registry/registry.ts';
 
 /** A node of SLURM's, as `sinfo` shows it. */
 interface SeenNode {

@@ -16,12 +16,13 @@ const OF_OTHERS = Object.values({
   cp: ['force', 'link', 'recursive'],
   journalctl: ['lines', 'no-pager', 'since', 'unit'],
   mariadb: ['execute', 'no-defaults'],
+  munged: ['foreground', 'key-file', 'num-threads', 'origin', 'seed-file'],
   proxy: ['default-target'],
   'systemd-run': ['collect', 'description', 'pipe', 'property', 'wait'],
 }).flat();
 
 const SLURM_FILES = [
-  'agent/workloads/slurm*/**/*.ts',
+  'agent/workloads/slurm/**/*.ts',
   'image-layers/{slurm,jupyterhub-hub,jupyterhub-jobs}.ts',
 ];
 

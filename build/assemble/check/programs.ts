@@ -1,5 +1,5 @@
 /** Whether the image has the programs that its layers run. */
-import { PROGRAM_ENVIRONMENT } from '../../../agent/host/programs.ts';
+import { PROGRAM_ENVIRONMENT } from '../../../agent/base/host/programs.ts';
 import type { Layer } from '../../../image-layers/layer.ts';
 import { callsOf } from './calls.ts';
 import { type ImageFiles, type TreeFault, whyMissing } from './image-files.ts';

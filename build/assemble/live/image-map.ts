@@ -3,7 +3,7 @@
  * nobody asks are left out: whatever an old disk has there does no harm.
  */
 import { createHash } from 'node:crypto';
-import type { BlockMap, BlockRange } from '../../../agent/media/block-map.ts';
+import type { BlockMap, BlockRange } from '../../../agent/base/media/block-map.ts';
 import { type DiskImage, eachPiece, isZero, type Piece } from '../segments.ts';
 
 /** What is mapped or not as a whole. */

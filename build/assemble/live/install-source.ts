@@ -1,6 +1,6 @@
-/** What the installer writes: see agent/installer/image-folder.ts, which reads it. */
+/** What the installer writes: see agent/node/installer/image-folder.ts, which reads it. */
 
-import { INSTALL_FILE, type InstallFile } from '../../../agent/installer/image-folder.ts';
+import { INSTALL_FILE, type InstallFile } from '../../../agent/node/installer/image-folder.ts';
 import { smallestDisk } from '../../../image-layers/state.ts';
 import { biosBoot } from '../disk/bios-boot.ts';
 import { bootChain, makeEsp } from '../disk/esp.ts';

@@ -1,6 +1,6 @@
 /** A stick as segments: partition table, both boot chains, the seed's partition, the squashfs. */
 
-import { makeTable, type Partition } from '../../../agent/media/gpt.ts';
+import { makeTable, type Partition } from '../../../agent/base/media/gpt.ts';
 import { sampleFiles } from '../../../firstboot/sample.ts';
 import { SEED_LABEL } from '../../../firstboot/seed.ts';
 import type { files } from '../../host.ts';

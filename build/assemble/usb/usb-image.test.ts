@@ -5,7 +5,7 @@ import * as fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { readTable } from '../../../agent/media/gpt.ts';
+import { readTable } from '../../../agent/base/media/gpt.ts';
 import { readBmap } from '../../flash/bmap.ts';
 import { freshFolder, needs, output } from '../testing/images.ts';
 import { chance, liveOptions } from '../testing/live.ts';

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import type { TestContext } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import type { BlockRange } from '../../../agent/media/block-map.ts';
-import { makeTable } from '../../../agent/media/gpt.ts';
+import type { BlockRange } from '../../../agent/base/media/block-map.ts';
+import { makeTable } from '../../../agent/base/media/gpt.ts';
 import { writeBmap } from '../bmap.ts';
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { chunksOf } from '../../../agent/media/chunks.ts';
+import { chunksOf } from '../../../agent/base/media/chunks.ts';
 import { differenceOf } from './difference.ts';
 
 const old = createHash('shake128', { outputLength: 2_000_000 }).digest();

@@ -1,5 +1,5 @@
 /** How to make a new file of an old one and of the chunks that it lacks. Pure. */
-import { chunksOf } from '../../../agent/media/chunks.ts';
+import { chunksOf } from '../../../agent/base/media/chunks.ts';
 
 export interface Piece {
   readonly from: 'old' | 'sent';

@@ -1,6 +1,6 @@
 /** A new agent is tried on one node before the others get it: one that breaks nodes must not break all of them. */
 
-import { createTurns } from '../../../agent/engine/turns.ts';
+import { createTurns } from '../../../agent/cluster/engine/serial-queue.ts';
 import { OperatorError } from '../../errors.ts';
 import { COMMAND } from '../../host.ts';
 

@@ -1,6 +1,6 @@
 /** The artifact of the target iso as the source of an installation by kexec: it is sent as it is. */
 import { z } from 'zod';
-import { INSTALL_FILE } from '../../../agent/installer/image-folder.ts';
+import { INSTALL_FILE } from '../../../agent/node/installer/image-folder.ts';
 import { OperatorError } from '../../errors.ts';
 import { COMMAND, run, tryRun } from '../../host.ts';
 import type { SentFile } from '../ssh.ts';

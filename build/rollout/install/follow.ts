@@ -1,5 +1,5 @@
 /** Watches a machine from its old system through the installer to a ready node. It gets there without us. */
-import { printable } from '../../../agent/terminal/table.ts';
+import { printable } from '../../../agent/base/terminal/table.ts';
 import { type AgentStatus, freshIn } from '../../docker/agents.ts';
 import { OperatorError } from '../../errors.ts';
 import { clock, interrupted } from '../../host.ts';

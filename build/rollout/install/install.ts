@@ -1,5 +1,5 @@
 /** The image replaces the system of a machine: look, plan, send the disc, enter its installer by kexec, follow. */
-import { diskText } from '../../../agent/installer/screens.ts';
+import { diskText } from '../../../agent/node/installer/screens.ts';
 import { OperatorError } from '../../errors.ts';
 import type { Detail } from '../../progress.ts';
 import { sayingsIn } from '../facts.ts';

@@ -1,10 +1,10 @@
 /** All that can be refused is refused here, while the machine still runs its own system. Pure. */
 import { ZodError } from 'zod';
-import { chooseDisk } from '../../../agent/installer/choose.ts';
-import { diskScreen } from '../../../agent/installer/screens.ts';
-import { type Disk, parseLsblk } from '../../../agent/media/disks.ts';
-import { namesOne } from '../../../agent/media/same-disk.ts';
-import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
+import { type Disk, parseLsblk } from '../../../agent/base/media/disks.ts';
+import { namesOne } from '../../../agent/base/media/same-disk.ts';
+import { chooseDisk } from '../../../agent/node/installer/choose.ts';
+import { diskScreen } from '../../../agent/node/installer/screens.ts';
+import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/node/seed/names.ts';
 import { checkHostname, checkSeed } from '../../../firstboot/checks.ts';
 import { SEED_LABEL, type SeedInput, seedFiles } from '../../../firstboot/seed.ts';
 import { hasFixedAddress } from '../../../settings/netplan-devices.ts';

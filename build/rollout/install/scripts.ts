@@ -1,6 +1,6 @@
 /** The programs of an installation: for the old system, for the installer and for the node. Pure. */
 
-import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/seed/names.ts';
+import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/node/seed/names.ts';
 import { AGENT_STATE } from '../../../image-layers/state.ts';
 import { PRINT_STATUS } from '../../docker/agents.ts';
 import { FACT, FACTS_SCRIPT } from '../facts.ts';

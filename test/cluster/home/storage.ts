@@ -1,6 +1,6 @@
 /** Limits, backups, snapshots and the move of the home directories. */
 import assert from 'node:assert/strict';
-import { HOME_STORE } from '../../../agent/config/home.ts';
+import { HOME_STORE } from '../../../agent/base/config/home.ts';
 import type { Machine } from '../machines.ts';
 import { eventually, throughout } from '../waits.ts';
 import { asUser, HOME, IN_TIME, logsInOn, type Pair, shows } from './pair.ts';

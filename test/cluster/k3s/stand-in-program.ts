@@ -14,8 +14,11 @@ import { networkInterfaces } from 'node:os';
 import * as path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { authorityCertificate, authorityFrom } from '../../../agent/consensus/certificates/authority.ts';
-import { mintLeaf } from '../../../agent/consensus/certificates/leaf.ts';
+import {
+  authorityCertificate,
+  authorityFrom,
+} from '../../../agent/cluster/consensus/certificates/authority.ts';
+import { mintLeaf } from '../../../agent/cluster/consensus/certificates/leaf.ts';
 import { packed, serveSnapshots, unpacked } from './snapshot.ts';
 import { type Change, changed, EMPTY, type Store } from './store.ts';
 

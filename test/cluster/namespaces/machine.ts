@@ -208,7 +208,7 @@ export function cloneState(from: HostMachine, to: HostMachine): void {
   cpSync(from.outside(from.paths.state), target, { recursive: true, preserveTimestamps: true });
 }
 
-/** File names as in agent/seed. */
+/** File names as in agent/node/seed. */
 function putSeed(volume: string, { key, nodeYaml, token }: Seed): void {
   const folder = path.join(volume, 'clusteros');
   mkdirSync(folder, { recursive: true });

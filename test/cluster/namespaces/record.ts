@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, globSync, openSync, readSync } from 'node:fs';
 import * as path from 'node:path';
-import { headline } from '../../../agent/node/status.ts';
+import { headline } from '../../../agent/node/status/status.ts';
 import type { LoggedLine, Machine, MachineRecord } from '../machines.ts';
 
 /** Bytes of an engine's log that are kept. */

@@ -1,6 +1,6 @@
 /** Three containers of the image that are one cluster and take jobs. */
-import type { StepName } from '../../../agent/config/settings.ts';
-import { USUAL } from '../../../agent/config/steps.ts';
+import type { StepName } from '../../../agent/base/config/settings.ts';
+import { USUAL } from '../../../agent/base/config/steps.ts';
 import { type Engine, findEngine } from '../../../build/docker/engine.ts';
 import { findImage } from '../../../build/docker/image.ts';
 import { containerName, LABELS } from '../../../build/docker/spec.ts';

@@ -1,5 +1,5 @@
 /** What machines with a systemd of their own have in common, whatever they are made of: the agent is a unit there. */
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import type { Machine, MachineProcess } from '../machines.ts';
 import { brief } from '../status.ts';

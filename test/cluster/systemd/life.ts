@@ -1,6 +1,6 @@
 /** One life for machines of our image, whatever they are made of: each back end gives what it can. */
 import assert from 'node:assert/strict';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import { settled } from '../forming.ts';
 import { etcdctl, holderOf, leaderOf } from '../leadership.ts';

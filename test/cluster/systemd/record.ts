@@ -1,4 +1,4 @@
-import { headline } from '../../../agent/node/status.ts';
+import { headline } from '../../../agent/node/status/status.ts';
 import type { LoggedLine, Machine, MachineRecord } from '../machines.ts';
 
 const LINES = 2_000;

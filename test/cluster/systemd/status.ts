@@ -1,4 +1,4 @@
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import type { Machine } from '../machines.ts';
 
 const RUN = '/run/clusteros';

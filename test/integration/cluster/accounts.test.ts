@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { AccountsView } from '../../../agent/accounts/view.ts';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { AccountsView } from '../../../agent/cluster/accounts/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { SSH_KEY } from '../../../agent/testing/ssh-key.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';

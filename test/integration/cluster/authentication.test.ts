@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { Card } from '../../../agent/records/card.ts';
-import type { SignedCard } from '../../../agent/records/signed-card.ts';
+import type { Card } from '../../../agent/base/records/card.ts';
+import type { SignedCard } from '../../../agent/base/records/signed-card.ts';
 import { PINNED_NODE } from '../../cluster/agent-bundle.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Imposture, SHAPES, Verdicts } from '../../cluster/impostor-program.ts';

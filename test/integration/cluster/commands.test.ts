@@ -1,5 +1,5 @@
 // needs: cpu 0.4, memory 1.5 GiB
-/** etcd restarts when the timers or the key change. Lost answers are in agent/orders/patient-client.test.ts. */
+/** etcd restarts when the timers or the key change. Lost answers are in agent/cluster/etcd/retrying-client.test.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formCluster, newKey } from '../../cluster/forming.ts';

@@ -7,8 +7,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StatusDocument } from '../../../agent/api/view.ts';
-import { stepOf, USUAL } from '../../../agent/config/steps.ts';
+import { stepOf, USUAL } from '../../../agent/base/config/steps.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';

@@ -6,8 +6,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StatusDocument } from '../../../agent/api/view.ts';
-import { renderSerfWrapper } from '../../../agent/gossip/operator.ts';
+import { renderSerfWrapper } from '../../../agent/cluster/gossip/operator.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import type { Random } from '../../../agent/testing/random.ts';
 import { clock } from '../../../build/host.ts';
 import { chance } from '../../chance.ts';

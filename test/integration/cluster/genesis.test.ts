@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { askEtcd } from '../../cluster/leadership.ts';

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { askApi } from '../../cluster/k3s/ask.ts';
 import { k3sHosts } from '../../cluster/k3s/files.ts';

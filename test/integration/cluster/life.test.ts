@@ -8,7 +8,7 @@
  */
 
 import { test } from 'node:test';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { clock } from '../../../build/host.ts';
 import { chanceSeed } from '../../chance.ts';
 import { createChecker } from '../../cluster/checker.ts';

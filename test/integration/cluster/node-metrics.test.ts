@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TargetGroup } from '../../../agent/metrics/targets.ts';
+import type { TargetGroup } from '../../../agent/interface/metrics/targets.ts';
 import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import type { StatusDocument } from '../../../agent/api/view.ts';
+import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';

@@ -2,7 +2,7 @@
 /** The pace of a running cluster changes by what an operator writes on one machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareSteps, USUAL } from '../../../agent/config/steps.ts';
+import { compareSteps, USUAL } from '../../../agent/base/config/steps.ts';
 import { clock } from '../../../build/host.ts';
 import { createChecker } from '../../cluster/checker.ts';
 import { describeReport } from '../../cluster/checker-report.ts';

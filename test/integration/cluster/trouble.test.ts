@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { Condition } from '../../../agent/node/status.ts';
+import type { Condition } from '../../../agent/node/status/status.ts';
 import { PINNED_NODE } from '../../cluster/agent-bundle.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import type { Machine } from '../../cluster/machines.ts';

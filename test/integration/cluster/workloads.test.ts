@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EXIT_CODES } from '../../../agent/errors.ts';
+import { EXIT_CODES } from '../../../agent/base/errors.ts';
 import { watchFencing } from '../../cluster/fencing.ts';
 import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';

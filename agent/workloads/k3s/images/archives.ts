@@ -1,8 +1,8 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { AgentError } from '../../../errors.ts';
-import type { Paths } from '../../../paths.ts';
-import { parseValue } from '../../../records/records.ts';
+import { AgentError } from '../../../base/errors.ts';
+import type { Paths } from '../../../base/paths.ts';
+import { parseValue } from '../../../base/records/records.ts';
 import { placesIn } from '../membership.ts';
 
 /** Their record; see `registry.kept`. */

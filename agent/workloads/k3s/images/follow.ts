@@ -1,10 +1,10 @@
 import * as path from 'node:path';
-import type { PeerChannel } from '../../../discovery/channel/channel.ts';
-import { ownCardOf } from '../../../discovery/own-card.ts';
-import type { Controller, FoundCondition, View } from '../../../engine/controller.ts';
-import { AgentError } from '../../../errors.ts';
-import { files } from '../../../host.ts';
-import type { Paths } from '../../../paths.ts';
+import { AgentError } from '../../../base/errors.ts';
+import { files } from '../../../base/host.ts';
+import type { Paths } from '../../../base/paths.ts';
+import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
+import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
+import type { Controller, FoundCondition, View } from '../../../cluster/engine/controller.ts';
 import { type Archive, IMAGES, imagesFolder, planArchives, readArchives } from './archives.ts';
 import { fetchArchive, offerArchives } from './transfer.ts';
 

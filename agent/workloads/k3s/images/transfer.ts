@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import * as z from 'zod';
-import type { NodesSeen } from '../../../discovery/call-node.ts';
-import type { PeerChannel } from '../../../discovery/channel/channel.ts';
-import { receiveFile, sendFile } from '../../../discovery/file-transfer.ts';
-import { AgentError } from '../../../errors.ts';
-import { fileStream, files } from '../../../host.ts';
+import { AgentError } from '../../../base/errors.ts';
+import { fileStream, files } from '../../../base/host.ts';
+import type { NodesSeen } from '../../../cluster/discovery/call-node.ts';
+import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
+import { receiveFile, sendFile } from '../../../cluster/discovery/file-transfer.ts';
 import { type Archive, archiveFile, fileOf } from './archives.ts';
 
 const KIND = 'container-images';

@@ -1,11 +1,11 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import type { PeerChannel } from '../../../discovery/channel/channel.ts';
-import { receiveFile, sendFile } from '../../../discovery/file-transfer.ts';
-import type { View } from '../../../engine/controller.ts';
-import { AgentError } from '../../../errors.ts';
-import { verified } from '../../../etcd/snapshot.ts';
-import { fileStream, files } from '../../../host.ts';
+import { AgentError } from '../../../base/errors.ts';
+import { fileStream, files } from '../../../base/host.ts';
+import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
+import { receiveFile, sendFile } from '../../../cluster/discovery/file-transfer.ts';
+import type { View } from '../../../cluster/engine/controller.ts';
+import { verified } from '../../../cluster/etcd/snapshot.ts';
 import { token } from '../membership.ts';
 
 const KIND = 'kubernetes-snapshot';

@@ -1,6 +1,6 @@
 import * as path from 'node:path';
-import { createEtcdClient } from '../../../etcd/client.ts';
-import { tlsFromFiles } from '../../../etcd/tls-files.ts';
+import { createEtcdClient } from '../../../cluster/etcd/client.ts';
+import { tlsFromFiles } from '../../../cluster/etcd/tls-files.ts';
 
 /** Where k3s serves HTTP of its etcd: on the machine only. */
 const ENDPOINT = 'https://127.0.0.1:2382';

@@ -1,4 +1,4 @@
-import type { Consensus } from '../../../engine/resources.ts';
+import type { Consensus } from '../../../cluster/engine/resources.ts';
 
 /** So many nodes have snapshots, where there are as many that may. */
 const KEEPERS = 3;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import type { View } from '../../../engine/controller.ts';
+import type { View } from '../../../cluster/engine/controller.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
 import { IDS, sampleSnapshot } from '../../../testing/snapshot.ts';
 import { keepMembership, readMembership } from '../membership.ts';

@@ -1,13 +1,13 @@
 import * as path from 'node:path';
-import { latestSnapshot } from '../../../consensus/snapshots.ts';
-import { allCardsOf, ownCardOf } from '../../../discovery/own-card.ts';
-import type { View } from '../../../engine/controller.ts';
-import type { Done } from '../../../engine/done.ts';
-import { AgentError } from '../../../errors.ts';
-import { verified } from '../../../etcd/snapshot.ts';
-import { clock, fileStream, files } from '../../../host.ts';
-import type { Paths } from '../../../paths.ts';
-import type { Keep } from '../../workload.ts';
+import { AgentError } from '../../../base/errors.ts';
+import { clock, fileStream, files } from '../../../base/host.ts';
+import type { Paths } from '../../../base/paths.ts';
+import { latestSnapshot } from '../../../cluster/consensus/snapshots.ts';
+import { allCardsOf, ownCardOf } from '../../../cluster/discovery/own-card.ts';
+import type { View } from '../../../cluster/engine/controller.ts';
+import type { Done } from '../../../cluster/engine/done.ts';
+import { verified } from '../../../cluster/etcd/snapshot.ts';
+import type { Keep } from '../../../runtime/contract/workload.ts';
 import { keepMembership, placesIn } from '../membership.ts';
 import {
   mayServe,

@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { files, hardware } from '../../../host.ts';
+import { files, hardware } from '../../../base/host.ts';
 import { type Gpus, gpusAmong } from './gpus.ts';
 import type { Hardware } from './hardware.ts';
 

@@ -3,7 +3,7 @@
  * has ended or has waited 10 s, slurmd asks for a requeue, and cancels the job if that is refused, as it is without
  * `--requeue` (24.11: `_rpc_batch_job` and `_launch_job_fail` in req.c). Only its log tells that from another cancel.
  */
-import { clock } from '../../../host.ts';
+import { clock } from '../../../base/host.ts';
 import { type JobAges, jobAges } from '../jobs-here.ts';
 import { type Said, saidBy } from '../journal.ts';
 

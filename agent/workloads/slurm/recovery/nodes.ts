@@ -1,5 +1,5 @@
-import { clock } from '../../../host.ts';
-import type { RoleContext } from '../../workload.ts';
+import { clock } from '../../../base/host.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { COMPLETED_HERE, JOBS_HERE, jobsHere } from '../jobs-here.ts';
 
 const TRIES = 3;

@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { files } from '../../../host.ts';
+import { files } from '../../../base/host.ts';
 
 /** A job that a controller crash removed from the queue, and its outcome. */
 export const lostJob = z.object({

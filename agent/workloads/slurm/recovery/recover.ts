@@ -1,13 +1,12 @@
-import { expected } from '../../../errors.ts';
-import { clock } from '../../../host.ts';
-import { until } from '../../until.ts';
-import type { RoleContext } from '../../workload.ts';
-import { configFile, slurm, stateFolder as stateFolderOf } from '../commands.ts';
+import { expected } from '../../../base/errors.ts';
+import { clock } from '../../../base/host.ts';
+import { until } from '../../../runtime/contract/poll.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import type { Ask } from '../departed.ts';
+import { configFile, slurm, stateFolder as stateFolderOf } from '../programs.ts';
 import type { Ended } from './ended.ts';
-import { ANSWER_MS, insisting, isUp, noAnswer } from './insist.ts';
-import { fetchLeft, type Unasked } from './left-behind.ts';
 import { askForAllJobs } from './nodes.ts';
+import type { Strays } from './orphan-jobs.ts';
 import {
   dealtWith,
   type LostScript,
@@ -19,8 +18,9 @@ import {
 } from './plan.ts';
 import { readLost, recordLost } from './record.ts';
 import { submitAgain, submittedAgain } from './resubmit.ts';
+import { ANSWER_MS, insisting, isUp, noAnswer } from './retry.ts';
 import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts';
-import type { Strays } from './strays.ts';
+import { fetchLeft, type Unasked } from './uncommitted-jobs.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
 import { requeueUnsent } from './unsent.ts';
 

@@ -1,7 +1,7 @@
 import * as path from 'node:path';
-import { expected } from '../../../errors.ts';
-import type { Ended } from '../../../host/programs.ts';
-import { clock, files, programs } from '../../../host.ts';
+import { expected } from '../../../base/errors.ts';
+import type { Ended } from '../../../base/host/programs.ts';
+import { clock, files, programs } from '../../../base/host.ts';
 import { environmentAgain, submissionIn } from '../submission.ts';
 import type { LostScript } from './plan.ts';
 import type { LostJob } from './record.ts';

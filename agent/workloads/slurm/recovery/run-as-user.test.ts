@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { programs } from '../../../host.ts';
+import { programs } from '../../../base/host.ts';
 import { asUser, type UserRun } from './run-as-user.ts';
 
 const RUN: UserRun = {

@@ -1,7 +1,7 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { files, folders, programs } from '../../../host.ts';
-import { readRecord } from '../../../own-record.ts';
+import { files, folders, programs } from '../../../base/host.ts';
+import { readRecord } from '../../../base/own-record.ts';
 import { ENDED_LOG } from '../config.ts';
 import { type Ended, endedIn } from './ended.ts';
 

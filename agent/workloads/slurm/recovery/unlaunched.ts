@@ -1,8 +1,8 @@
 /** Batch jobs that a node has cancelled before they began (given-up.ts) are submitted again. */
-import { clock } from '../../../host.ts';
-import type { RoleContext } from '../../workload.ts';
-import { configFile, slurm, stateFolder } from '../commands.ts';
+import { clock } from '../../../base/host.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import type { JobAges } from '../jobs-here.ts';
+import { configFile, slurm, stateFolder } from '../programs.ts';
 import { type Ended, isFinal } from './ended.ts';
 import { GIVEN_UP, givenUp, KEPT_MINUTES } from './given-up.ts';
 import { askForJobs } from './nodes.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RoleContext } from '../../workload.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { requeueUnsent } from './unsent.ts';
 
 const [BOOT_S, NOW_S] = [1_000, 1_003];

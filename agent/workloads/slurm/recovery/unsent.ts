@@ -3,14 +3,15 @@
  * `agent` in agent.c). A batch job whose launch is among them holds its processors until its node reports, for up to half
  * an hour, and then ends as `NODE_FAIL`. So it goes back into the queue, under its number.
  */
-import { allCardsOf } from '../../../discovery/own-card.ts';
-import { clock } from '../../../host.ts';
-import type { RoleContext } from '../../workload.ts';
-import { configFile, slurm } from '../commands.ts';
+
+import { clock } from '../../../base/host.ts';
+import { allCardsOf } from '../../../cluster/discovery/own-card.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import type { Ask } from '../departed.ts';
 import { jobNumbers, UNSEEN_HERE } from '../jobs-here.ts';
-import { insisting } from './insist.ts';
+import { configFile, slurm } from '../programs.ts';
 import { askPatiently } from './nodes.ts';
+import { insisting } from './retry.ts';
 
 /** `squeue --Format` for {@link launchesIn}. */
 const FORMAT = ['JobID', 'JobArrayID', 'StartTime', 'BatchHost', 'Requeue', 'BatchFlag', 'HetJobOffset']

@@ -1,14 +1,14 @@
 import * as path from 'node:path';
-import { children, files } from '../../../host.ts';
-import { serviceAddress } from '../../../mesh/address.ts';
+import { children, files } from '../../../base/host.ts';
+import { serviceAddress } from '../../../cluster/mesh/address.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import {
   ACCOUNTING,
   ACCOUNTING_ADDRESS,
   ACCOUNTING_PROGRAM,
   accountingLines,
   CLUSTER_NUMBER,
-} from '../../slurm-accounting/config.ts';
-import type { RoleContext } from '../../workload.ts';
+} from '../accounting/config.ts';
 import type { Additions } from './additions.ts';
 
 /** What slurmctld has saved of the database: without it, it waits for slurmdbd before it does anything else. */

@@ -1,14 +1,14 @@
 import * as path from 'node:path';
-import type { FoundCondition } from '../../../engine/controller.ts';
-import { isExpected } from '../../../errors.ts';
-import { clock, files, network } from '../../../host.ts';
-import { readRecord } from '../../../own-record.ts';
-import type { RoleContext } from '../../workload.ts';
+import { isExpected } from '../../../base/errors.ts';
+import { clock, files, network } from '../../../base/host.ts';
+import { readRecord } from '../../../base/own-record.ts';
+import type { FoundCondition } from '../../../cluster/engine/controller.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
-import { configFile, configFolder, slurm } from '../commands.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
 import { CLI_FILTER_LUA } from '../mpi.ts';
 import { CONTROLLER } from '../node.ts';
+import { configFile, configFolder, slurm } from '../programs.ts';
 import { JOB_SUBMIT_LUA } from '../submission.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
 import {

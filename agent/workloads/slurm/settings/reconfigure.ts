@@ -1,8 +1,8 @@
 import * as path from 'node:path';
-import { AgentError } from '../../../errors.ts';
-import { files, programs } from '../../../host.ts';
-import type { Paths } from '../../../paths.ts';
-import { configFile, configFolder } from '../commands.ts';
+import { AgentError } from '../../../base/errors.ts';
+import { files, programs } from '../../../base/host.ts';
+import type { Paths } from '../../../base/paths.ts';
+import { configFile, configFolder } from '../programs.ts';
 
 /** As systemd knows the controller; see image-layers/slurm.ts. */
 const UNIT = 'clusteros-role-slurm-controller.service';

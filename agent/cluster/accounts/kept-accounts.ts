@@ -1,0 +1,66 @@
+import * as path from 'node:path';
+import * as z from 'zod';
+import { files } from '../../base/host.ts';
+import { readRecord } from '../../base/own-record.ts';
+import { KEYS } from '../../base/records/keys.ts';
+import { ACCOUNT_IDS, nextAccountId } from '../../base/records/records.ts';
+import type { EtcdClient, Op } from '../etcd/types.ts';
+import { readRegistry } from '../registry/read.ts';
+import type { Accounts } from '../registry/registry.ts';
+
+/** On this node's own disk: a recovery may restore older data to etcd, but not this file. */
+const schema = z.object({
+  nextId: nextAccountId,
+  /** Ids of the accounts that may log in. */
+  enabled: z.array(z.int()),
+});
+const LIMIT = 1024 * 1024;
+/** Ids that other nodes may have seen given while this one was off. */
+const UNSEEN = 1_000;
+
+function fileIn(state: string): string {
+  return path.join(state, 'accounts.json');
+}
+
+export function enabledIds({ users }: Accounts): readonly number[] {
+  return users.filter(({ disabled }) => !disabled).map(({ id }) => id);
+}
+
+export async function keepAccounts(state: string, accounts: Accounts): Promise<void> {
+  const kept = { nextId: accounts.nextId, enabled: enabledIds(accounts) };
+  await files.writeDurable(fileIn(state), `${JSON.stringify(kept)}\n`, 0o600);
+}
+
+/**
+ * What older data must not bring back: ids that were given since, and accounts that were removed or disabled since.
+ * Those are there again, but disabled.
+ *
+ * @param etcd the recovered data, on this node alone
+ * @returns their names
+ */
+export async function carryAccounts(
+  etcd: Pick<EtcdClient, 'range' | 'txn'>,
+  state: string,
+): Promise<readonly string[]> {
+  const kept = await readRecord(fileIn(state), LIMIT, schema);
+  const { accounts } = await readRegistry(etcd);
+  const known = Math.max(kept?.nextId ?? 0, accounts?.nextId ?? 0);
+  if (known === 0) return [];
+  const nextId = Math.min(known + UNSEEN, ACCOUNT_IDS.last + 1);
+  const enabled = new Set(kept?.enabled);
+  const closed = (accounts?.users ?? []).filter(
+    ({ id, disabled }) => !disabled && id < (kept?.nextId ?? 0) && !enabled.has(id),
+  );
+  const writes = [
+    { kind: 'put', key: KEYS.nextAccountId, value: String(nextId) },
+    ...closed.map(
+      ({ name, ...record }): Op => ({
+        kind: 'put',
+        key: KEYS.account(name),
+        value: JSON.stringify({ ...record, disabled: true }),
+      }),
+    ),
+  ] as const satisfies readonly Op[];
+  for (const write of writes) await etcd.txn({ compare: [], success: [write] });
+  return closed.map(({ name }) => name);
+}

@@ -1,0 +1,142 @@
+import type { Outcome } from '../engine/controller.ts';
+import type { Consensus, KnownCard, Place } from '../engine/resources.ts';
+import { QUOTA_BYTES } from '../etcd/config.ts';
+import type { Durable } from '../genesis/durable.ts';
+import type { FoundingView } from '../genesis/founding.ts';
+import type { Observation } from '../genesis/observation.ts';
+import { conditionsOf } from './conditions.ts';
+import type { Inputs } from './inputs.ts';
+import type { MemberView } from './member.ts';
+import { endpointsOf } from './member-status.ts';
+import type { SnapshotState } from './snapshot-keeper.ts';
+
+const CALM_MS = 4_000;
+export const SOON_MS = 500;
+
+/** What the other controllers learn before there is a cluster. */
+const NO_CLUSTER: Consensus = {
+  confirmed: false,
+  place: 'none',
+  quorum: false,
+  voters: [],
+  learners: [],
+  endpoints: [],
+  alarms: [],
+};
+
+/** Of a node that an operator made leave. */
+export const LEFT: Outcome = {
+  outputs: { consensus: NO_CLUSTER },
+  conditions: [
+    {
+      code: 'consensus.left',
+      state: 'waiting',
+      summary: 'this node has left its cluster',
+      endedBy: 'to return: node-agent join ADDRESS; to make it a new node: node-agent reset --yes',
+    },
+  ],
+  againMs: CALM_MS,
+};
+
+/** All that one pass has found out. */
+interface PassFacts {
+  readonly inputs: Inputs;
+  readonly durable: Durable;
+  readonly observation: Observation;
+  readonly founding: FoundingView;
+  readonly member: MemberView;
+  /** The current CA keys are in use here. */
+  readonly applied: boolean;
+  readonly tls: Consensus['tls'];
+  readonly snapshot: SnapshotState;
+}
+
+/** What the other controllers and the operator learn, and when to look again. Pure. */
+export function outcomeOf(facts: PassFacts) {
+  const { inputs, durable, observation, founding, member, tls, snapshot } = facts;
+  const { members, remembered } = member.look;
+  const { peer_port: peerPort, client_port: clientPort } = inputs.settings.consensus;
+  const calm = isCalm(facts);
+  return {
+    outputs: { consensus: consensusOf(durable, member, inputs.self, tls, snapshot) },
+    conditions: conditionsOf({
+      ...{ durable, observation, founding, snapshot, peerPort, clientPort },
+      ...{ joining: member.joining, unit: member.unit, alarms: member.alarms },
+      meshReady: inputs.mesh?.ready === true,
+      quorum: members !== undefined,
+      quorumLostMs: member.quorumLostMs,
+      members: members ?? remembered,
+      nameOf: (id) => (id === inputs.self ? 'this node' : nameIn(inputs.cards, id)),
+      versions: versionsIn(inputs.cards, durable, member),
+    }),
+    againMs: calm ? CALM_MS : SOON_MS,
+    // A new node changes cards, gossip and mesh a dozen times: that must not query the voters each time.
+    restMs: calm ? CALM_MS : 0,
+  } satisfies Outcome;
+}
+
+/** Nothing is under way that the next look would carry on. */
+function isCalm({ durable, member, applied }: PassFacts): boolean {
+  const { look, joining, membership } = member;
+  const settled = joining.kind === 'run' || joining.kind === 'client';
+  const changes = membership !== undefined && membership.kind !== 'calm';
+  return look.members !== undefined && settled && !changes && applied && durable.confirmed === true;
+}
+
+/** What the other controllers learn. Pure. */
+function consensusOf(
+  durable: Durable,
+  seen: MemberView,
+  self: string,
+  tls: Consensus['tls'],
+  snapshot: SnapshotState,
+): Consensus {
+  const { genesis, confirmed = false, clusterId } = durable;
+  if (genesis === undefined) return NO_CLUSTER;
+  const { members, remembered, status, leader } = seen.look;
+  const known = members ?? remembered;
+  const own = known.find(({ name }) => name === self);
+  const place: Place = own === undefined ? 'client' : own.learner ? 'learner' : 'voter';
+  const quorum = members !== undefined;
+  const names = (learner: boolean) =>
+    known
+      .filter((member) => member.learner === learner && member.name !== '')
+      .map(({ name }) => name)
+      .sort();
+  return {
+    genesis,
+    confirmed,
+    place: clusterId === undefined && own === undefined ? 'none' : place,
+    runsEtcd: seen.unit.state === 'running',
+    quorum,
+    leader: quorum ? leader : undefined,
+    voters: names(false),
+    learners: names(true),
+    endpoints: clusterId === undefined ? [] : endpointsOf(known),
+    tls,
+    databaseBytes: status?.dbSize,
+    quotaBytes: QUOTA_BYTES,
+    alarms: seen.alarms,
+    ...(seen.timers === undefined ? {} : { timers: seen.timers }),
+    lastVoters: durable.voters ?? [],
+    ...(durable.follow === undefined ? {} : { follow: durable.follow }),
+    ...(snapshot.keeps ? { snapshot: { takenAt: snapshot.newest?.takenAt, failed: snapshot.failed } } : {}),
+  };
+}
+
+/** The releases of etcd in our cluster, by node id. Pure. */
+function versionsIn(
+  cards: readonly KnownCard[],
+  { genesis }: Durable,
+  seen: MemberView,
+): Map<string, string> {
+  const known = cards
+    .filter(({ card }) => genesis !== undefined && card.genesis?.uuid === genesis.uuid)
+    .map(({ card }) => [card.id, card.versions.etcd] as const);
+  const own = seen.look.local && seen.look.status ? [['this node', seen.look.status.version] as const] : [];
+  return new Map([...known, ...own]);
+}
+
+function nameIn(cards: readonly KnownCard[], id: string): string {
+  return cards.find(({ card }) => card.id === id)?.card.name ?? id;
+}

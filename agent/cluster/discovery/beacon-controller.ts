@@ -1,0 +1,151 @@
+import { type LanHost, lanHost } from '../../base/config/expose.ts';
+import { dns } from '../../base/host.ts';
+import type { Log } from '../../base/log.ts';
+import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
+import type { Contact } from '../engine/resources.ts';
+import { selfIn } from '../engine/self.ts';
+import type { AddressesHeard } from './addresses-heard.ts';
+import { announcementOf, judgeBeacon } from './announcement.ts';
+import { beat, type Rhythm, startRhythm } from './beacon-schedule.ts';
+import { createSpeakers, type Speakers } from './beacon-sockets.ts';
+import type { DiscoveryKey } from './cluster-keys.ts';
+import { ageContacts, type Contacts, NO_CONTACTS, noteContact, publish } from './contacts.ts';
+import { createJoinLists } from './join-lists.ts';
+import { type Join, joinsOf, type Resolver } from './joins.ts';
+import type { Refusals } from './refusals.ts';
+
+interface BeaconDeps {
+  readonly log: Log;
+  readonly now: () => number;
+  readonly random: () => number;
+  readonly instance: string;
+  readonly refusals: Refusals;
+  /** Receives the addresses that announce themselves with another key. */
+  readonly addressesHeard?: AddressesHeard | undefined;
+  /** Newest first. */
+  readonly keys: (view: View) => readonly DiscoveryKey[];
+  readonly resolver?: Resolver;
+  /** Machines to ask besides those of the settings. */
+  readonly moreJoins?: (() => readonly string[]) | undefined;
+}
+
+/**
+ * Writes `contacts`: announces this node on every link, listens to others, and resolves the static and DNS join lists
+ * repeatedly. Nothing heard here is trusted beyond "look there".
+ */
+export function beaconController(deps: BeaconDeps): Controller {
+  const { now, random, refusals, instance } = deps;
+  let table: Contacts = NO_CONTACTS;
+  let shown: readonly Contact[] = [];
+  let keys: readonly DiscoveryKey[] = [];
+  let payload: Buffer | undefined;
+  let genesis: string | undefined;
+  let neighbours = 0;
+  let host: LanHost | undefined;
+  let rhythm: Rhythm | undefined;
+  let nudge = () => {};
+  let speakers: Speakers | undefined;
+
+  const note = (contact: Contact) => {
+    const before = table;
+    table = noteContact(table, contact);
+    if (table.size !== before.size) nudge();
+  };
+  /** @returns whether it came from another node of our cluster */
+  const onBeacon = (bytes: Buffer, address: string, link: string | undefined): boolean => {
+    const ours = keys.map(({ beacon }) => beacon);
+    const { hint, refused, beacon } = judgeBeacon(bytes, ours, instance);
+    if (hint) deps.addressesHeard?.note({ address, port: hint.peerPort, fingerprint: hint.fingerprint });
+    if (refused) refusals.record(address, refused.code, refused.reason);
+    if (beacon === undefined) return false;
+    const { id, peerPort } = beacon;
+    note({ address, peerPort, via: 'beacon', id, link, heardMs: now() });
+    return genesis !== undefined && beacon.genesis === genesis;
+  };
+  const joinLists = createJoinLists({
+    ...{ resolver: deps.resolver ?? dns, now, random, found: note },
+    ended: () => nudge(),
+  });
+
+  return {
+    name: 'beacon',
+    inputs: ['facts', 'clusterKey', 'links', 'gossip', 'consensus'],
+    outputs: ['contacts'],
+    whileHalted: true,
+    async reconcile(view): Promise<Outcome> {
+      nudge = view.nudge;
+      const self = selfIn(view);
+      const { token, refusedKey } = view.get('facts') ?? {};
+      keys = deps.keys(view);
+      const key = keys[0]?.beacon;
+      payload = undefined;
+      const listens = [key, token, refusedKey].some((one) => one !== undefined);
+      if (self === undefined || !listens) return {};
+      const { settings } = self;
+      const { id } = self.identity;
+      genesis = view.get('consensus')?.genesis?.uuid;
+      host = lanHost(settings);
+      payload = announcementOf({ id, instance, settings, genesis, key, refusedKey });
+      speakers ??= createSpeakers({
+        ...{ onBeacon, instance, now },
+        answer: () => payload,
+        host: () => host,
+        neighbours: () => neighbours,
+      });
+      const links = view.get('links') ?? [];
+      await speakers.setLinks(links, settings.discovery.port);
+      const members = view.get('gossip')?.members ?? [];
+      const alive = members.filter((member) => member.status === 'alive' && member.id !== id).length;
+      neighbours = alive;
+      const nowMs = now();
+      const settled = view.get('consensus')?.confirmed === true;
+      const due = beat(rhythm ?? startRhythm(nowMs), { alive, settled, nowMs, random: random() });
+      rhythm = due.next;
+      if (due.beacon && payload !== undefined) await speakers.send(payload);
+      if (due.query) await speakers.query();
+
+      const join = [...settings.discovery.join, ...(deps.moreJoins?.() ?? [])];
+      const joins = joinsOf({ ...settings.discovery, join }, settings.gossip.port);
+      joinLists.look(joins);
+      table = ageContacts(table, now());
+      shown = publish(table, shown);
+      const conditions =
+        alive > 0 ? [] : [...unresolved(joinLists.failures()), ...mute(links.length, joins, speakers)];
+      const againMs = Math.min(due.againMs, joinLists.pauseMs());
+      return { outputs: { contacts: shown }, conditions, againMs };
+    },
+    async close() {
+      speakers?.close();
+      speakers = undefined;
+    },
+  };
+}
+
+function unresolved(failures: readonly string[]): FoundCondition[] {
+  if (failures.length === 0) return [];
+  return [
+    {
+      code: 'discovery.unresolved',
+      state: 'waiting',
+      summary: 'waiting for DNS: no machine to join could be resolved',
+      evidence: failures.join('\n'),
+      endedBy: 'correct discovery.join or discovery.dns, or repair the name server (resolvectl query NAME)',
+    },
+  ];
+}
+
+/** Only when every link is mute: one that works is enough to be found. */
+function mute(links: number, joins: readonly Join[], speakers: Speakers): FoundCondition[] {
+  const silent = speakers.silent();
+  if (links === 0 || joins.length > 0 || new Set(silent.map(({ link }) => link)).size < links) return [];
+  return [
+    {
+      code: 'discovery.multicast',
+      state: 'waiting',
+      summary: 'cannot announce this node: neither multicast nor broadcast can be sent',
+      evidence: silent.map(({ link, reason }) => `${link}: ${reason}`).join('\n'),
+      endedBy:
+        'allow outgoing UDP 5353 and discovery.port in the firewall, or list machines in discovery.join',
+    },
+  ];
+}

@@ -1,0 +1,113 @@
+import type { Port } from '../../base/config/ports.ts';
+import type { Settings } from '../../base/config/settings.ts';
+
+export const TABLE = 'inet clusteros';
+/** k3s connects its pods by it. */
+const PODS = 'cni0';
+
+/** Neither root, nor a system user, nor a `DynamicUser=` of systemd, nor nobody; see systemd's "Users, Groups, UIDs". */
+const ORDINARY_USERS = '{ 1000-61183, 65536-4294967294 }';
+
+/**
+ * The rules of a node. In comes what one of the ports is for, from the LAN or only through the mesh: a member of the
+ * cluster is a machine that may be stolen, and its users are not all friends. Out goes everything, but ordinary users, jobs
+ * and pods do not reach what the agents of other nodes say to each other. One table of our own, so that other tables stay as
+ * they are; nothing else is forwarded differently.
+ *
+ * The text replaces the table in one transaction: `add` makes `delete` succeed when there is none. See nft(8). Pure.
+ */
+export function renderFirewall(
+  { mesh, firewall }: Pick<Settings, 'mesh' | 'firewall'>,
+  ports: readonly Port[],
+): string {
+  const fromMesh = `iifname "${mesh.interface}"`;
+  const listed = ports.flatMap((port) => {
+    if (port.audience === 'node') return [];
+    const ways = [
+      port.audience === 'mesh' ? [fromMesh] : [],
+      ...(port.forPods ? [[`iifname "${PODS}"`]] : []),
+    ];
+    return ways.flatMap((where) =>
+      protocolsOf(port).map((protocol) => accept(where, protocol, port.port, port.summary)),
+    );
+  });
+  const more = (setting: string, entries: readonly string[], where: readonly string[]) =>
+    [...new Set(entries)].sort().map((entry) => {
+      const [protocol = '', port = ''] = entry.split('/');
+      return accept(where, protocol, port, setting);
+    });
+  const open = [
+    ...listed,
+    ...more('firewall.open', firewall.open, []),
+    ...more('firewall.mesh_open', firewall.mesh_open, [fromMesh]),
+  ];
+  const isClosed = firewall.lan === 'closed';
+  const guarded = ports.filter(({ systemOnly }) => systemOnly);
+  return `add table ${TABLE}
+delete table ${TABLE}
+table ${TABLE} {
+	chain input {
+		type filter hook input priority filter; policy ${isClosed ? 'drop' : 'accept'};
+		ct state established,related accept
+		iifname "lo" accept
+		${fromMesh} meta l4proto icmp accept
+		meta l4proto icmp icmp type echo-request limit rate 50/second burst 50 packets accept
+		meta l4proto icmp icmp type { destination-unreachable, time-exceeded, parameter-problem } accept
+		meta l4proto ipv6-icmp icmpv6 type echo-request limit rate 50/second burst 50 packets accept
+		meta l4proto ipv6-icmp icmpv6 type { destination-unreachable, packet-too-big, time-exceeded, parameter-problem, mld-listener-query, mld-listener-report, mld-listener-done, nd-router-solicit, nd-router-advert, nd-neighbor-solicit, nd-neighbor-advert, mld2-listener-report } accept
+		ip protocol igmp accept
+		udp sport 67 udp dport 68 accept comment "DHCP"
+		udp sport 547 udp dport 546 accept comment "DHCPv6"
+${lines([...open, ...(isClosed ? [] : onlyByMesh(mesh, ports))])}	}
+	chain output {
+		type filter hook output priority filter; policy accept;
+		oifname "lo" accept
+		ct state established,related accept
+${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `meta skuid ${ORDINARY_USERS}`)))}	}
+	chain forward {
+		type filter hook forward priority filter; policy accept;
+		ct state established,related accept
+${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `iifname "${PODS}"`)))}	}
+}
+`;
+}
+
+/** On a machine whose other ports are its own business: what belongs to the mesh is still reached through it alone. */
+function onlyByMesh({ interface: name, range }: Settings['mesh'], ports: readonly Port[]): string[] {
+  const inMesh = ports.filter(({ audience, boundToMesh }) => audience === 'mesh' && !boundToMesh);
+  return [
+    `iifname "${name}" drop`,
+    `ip daddr ${range} drop`,
+    ...inMesh.flatMap((port) =>
+      protocolsOf(port).map((protocol) => `${protocol} dport ${port.port} drop comment "${port.summary}"`),
+    ),
+  ];
+}
+
+function refuse(port: Port, meshInterface: string, from: string): string[] {
+  const where = port.audience === 'mesh' ? [`oifname "${meshInterface}"`] : [];
+  return protocolsOf(port).map((protocol) =>
+    [
+      from,
+      ...where,
+      `${protocol} dport ${port.port} reject with icmpx admin-prohibited comment "${port.summary}"`,
+    ].join(' '),
+  );
+}
+
+function accept(
+  where: readonly string[],
+  protocol: string,
+  port: Port['port'] | string,
+  comment: string,
+): string {
+  return [...where, `${protocol} dport ${port} accept comment "${comment}"`].join(' ');
+}
+
+function protocolsOf({ protocol }: Port): string[] {
+  return protocol.split('+');
+}
+
+function lines(rules: readonly string[]): string {
+  return rules.map((rule) => `\t\t${rule}\n`).join('');
+}

@@ -1,0 +1,257 @@
+import type * as z from 'zod';
+import type { LabelChanges } from '../../base/config/labels.ts';
+import { PREFIX } from '../../base/records/keys.ts';
+import {
+  accountName,
+  accountRecord,
+  evictedRecord,
+  groupRecord,
+  holderRecord,
+  ipv4,
+  labelsRecord,
+  moveRecord,
+  nextAccountId,
+  nodeId,
+  nodeName,
+  nodeRecord,
+  parseValue,
+  roleName,
+  roleReport,
+  timersAgreement,
+  timersReport,
+  tokenId,
+  tokenRecord,
+  VALUE_LIMIT,
+} from '../../base/records/records.ts';
+import type { Agreement, Report } from '../timers/agree.ts';
+import type {
+  Account,
+  AccountGroup,
+  Holder,
+  Kept,
+  Move,
+  RegisteredNode,
+  Registry,
+  RoleReport,
+  Token,
+} from './registry.ts';
+
+/** What the reducer needs of etcd's key-value. */
+export interface Entry {
+  readonly key: string;
+  readonly value: string;
+  readonly createRevision: string;
+  readonly modRevision: string;
+  /** '0' without one. */
+  readonly lease: string;
+}
+
+interface Reduced {
+  readonly registry: Registry;
+  /** Keys whose names or values are malformed or too large, and were left out. */
+  readonly ignored: readonly string[];
+}
+
+/** The registry that some key-values make; sorted, so that the same state is the same value. Pure, never throws. */
+export function registryOf(entries: Iterable<Entry>): Reduced {
+  const found = nothingFound();
+  const ignored: string[] = [];
+  const readers = readersInto(found);
+  for (const entry of entries) {
+    const [, kind = '', name = ''] = /^([a-z]+)\/(.+)$/s.exec(withoutPrefix(entry.key)) ?? [];
+    // Kinds that we do not know are another version's or another part's.
+    const read = Object.hasOwn(readers, kind) ? readers[kind] : undefined;
+    if (read !== undefined && !read(name, entry)) ignored.push(entry.key.slice(0, 200));
+  }
+  return { registry: sorted(found), ignored };
+}
+
+/** The valid records, in the order of the entries. */
+interface Found {
+  readonly nodes: RegisteredNode[];
+  readonly addresses: [string, string][];
+  readonly names: [string, string][];
+  readonly holders: Holder[];
+  readonly evicted: string[];
+  readonly evictedNames: [string, string][];
+  readonly tokens: Token[];
+  readonly labels: [string, LabelChanges][];
+  readonly moves: [string, Move][];
+  readonly reports: [string, Report][];
+  readonly roleReports: [string, RoleReport][];
+  readonly kept: [string, Kept][];
+  readonly users: Account[];
+  readonly groups: AccountGroup[];
+  readonly first: string[];
+  nextId?: number | undefined;
+  agreed?: Agreement | undefined;
+  turn?: string | undefined;
+}
+
+function nothingFound(): Found {
+  return {
+    nodes: [],
+    addresses: [],
+    names: [],
+    holders: [],
+    evicted: [],
+    evictedNames: [],
+    tokens: [],
+    labels: [],
+    moves: [],
+    reports: [],
+    roleReports: [],
+    kept: [],
+    users: [],
+    groups: [],
+    first: [],
+  };
+}
+
+/** A reader for each kind of key; it returns whether the entry is valid. */
+function readersInto(found: Found): Readonly<Record<string, (name: string, entry: Entry) => boolean>> {
+  return {
+    nodes: (id, entry) => {
+      const node = nodeOf(id, entry);
+      return node !== undefined && found.nodes.push(node) > 0;
+    },
+    accounts: (name, entry) => {
+      const user = accountOf(name, entry);
+      return user !== undefined && found.users.push(user) > 0;
+    },
+    groups: (name, { value }) => {
+      const record = parseValue(groupRecord, value);
+      return matches(accountName, name) && record !== undefined && found.groups.push({ name, ...record }) > 0;
+    },
+    first: (name) => matches(accountName, name) && found.first.push(name) > 0,
+    ids: (name, { value }) => {
+      if (name === 'accounts') found.nextId = parseValue(nextAccountId, value);
+      return name !== 'accounts' || found.nextId !== undefined;
+    },
+    addresses: (ip, { value }) =>
+      matches(ipv4, ip) && matches(nodeId, value) && found.addresses.push([ip, value]) > 0,
+    names: (name, { value }) =>
+      matches(nodeName, name) && matches(nodeId, value) && found.names.push([name, value]) > 0,
+    roles: (role, { value, createRevision: fence }) => {
+      const record = parseValue(holderRecord, value);
+      if (!matches(roleName, role) || record === undefined) return false;
+      const { id, since, address } = record;
+      return (
+        found.holders.push({ role, id, fence, since, ...(address === undefined ? {} : { address }) }) > 0
+      );
+    },
+    reports: (role, { value }) => {
+      const record = parseValue(roleReport, value);
+      return matches(roleName, role) && record !== undefined && found.roleReports.push([role, record]) > 0;
+    },
+    kept: (workload, { value, modRevision: revision }) =>
+      matches(roleName, workload) && found.kept.push([workload, { value, revision }]) > 0,
+    evicted: (id, { value }) => {
+      if (!matches(nodeId, id) || value.length > VALUE_LIMIT) return false;
+      const name = parseValue(evictedRecord, value)?.name;
+      if (name !== undefined) found.evictedNames.push([id, name]);
+      return found.evicted.push(id) > 0;
+    },
+    moves: (role, { value, lease, createRevision: fence, modRevision: revision }) => {
+      const record = parseValue(moveRecord, value);
+      // Without a lease it would never end.
+      if (!matches(roleName, role) || record === undefined || lease === '0') return false;
+      return found.moves.push([role, { ...record, lease, fence, revision }]) > 0;
+    },
+    labels: (id, { value }) => {
+      const record = parseValue(labelsRecord, value);
+      return matches(nodeId, id) && record !== undefined && found.labels.push([id, record.changes]) > 0;
+    },
+    timers: (name, { value }) => {
+      const [, id] = /^nodes\/(.+)$/.exec(name) ?? [];
+      if (name === 'agreed') found.agreed = parseValue(timersAgreement, value);
+      if (name === 'agreed') return found.agreed !== undefined;
+      // A turn of an invalid node is ended like that of a non-voter: otherwise no voter would ever get one again.
+      if (name === 'turn') found.turn = value;
+      if (name === 'turn') return matches(nodeId, value);
+      const report = parseValue(timersReport, value);
+      return (
+        id !== undefined &&
+        matches(nodeId, id) &&
+        report !== undefined &&
+        found.reports.push([id, report]) > 0
+      );
+    },
+    tokens: (id, { value }) => {
+      const record = parseValue(tokenRecord, value);
+      return matches(tokenId, id) && record !== undefined && found.tokens.push({ id, ...record }) > 0;
+    },
+  };
+}
+
+function sorted(found: Found): Registry {
+  const { nodes, addresses, names, labels, evicted, evictedNames, tokens } = found;
+  const { holders, moves, roleReports, kept } = found;
+  const { nextId, users, groups, first } = found;
+  const { agreed, turn, reports } = found;
+  return {
+    nodes: nodes.sort(by(({ id }) => id)),
+    addresses: Object.fromEntries(addresses.sort(by(([ip]) => ip))),
+    names: Object.fromEntries(names.sort(by(([name]) => name))),
+    holders: holders.sort(by(({ role }) => role)),
+    evicted: evicted.sort(),
+    ...(evictedNames.length === 0
+      ? {}
+      : { evictedNames: Object.fromEntries(evictedNames.sort(by(([id]) => id))) }),
+    tokens: tokens.sort(by(({ id }) => id)),
+    ...(moves.length === 0 ? {} : { moves: Object.fromEntries(moves.sort(by(([role]) => role))) }),
+    ...(roleReports.length === 0
+      ? {}
+      : { reports: Object.fromEntries(roleReports.sort(by(([role]) => role))) }),
+    ...(kept.length === 0 ? {} : { kept: Object.fromEntries(kept.sort(by(([name]) => name))) }),
+    ...(labels.length === 0 ? {} : { labels: Object.fromEntries(labels.sort(by(([id]) => id))) }),
+    ...(nextId === undefined
+      ? {}
+      : {
+          accounts: {
+            ...{ nextId, users: users.sort(by(nameOf)), groups: groups.sort(by(nameOf)) },
+            ...(first.length === 0 ? {} : { first: first.sort() }),
+          },
+        }),
+    ...(agreed === undefined && reports.length === 0
+      ? {}
+      : { timers: { agreed, turn, reports: Object.fromEntries(reports.sort(by(([id]) => id))) } }),
+  };
+}
+
+/** A node is a member also when newer agents describe it differently: names and Kubernetes go by this list. */
+const nodeOf = once((id, { value }): RegisteredNode | undefined => {
+  const record = matches(nodeId, id) ? parseValue(nodeRecord, value, true) : undefined;
+  return record === undefined ? undefined : { id, ...record };
+});
+
+const accountOf = once((name, { value }): Account | undefined => {
+  const record = matches(accountName, name) ? parseValue(accountRecord, value) : undefined;
+  return record === undefined ? undefined : { name, ...record };
+});
+
+/** What an entry says does not change, and most entries are the ones of before. */
+function once<T extends object>(read: (name: string, entry: Entry) => T | undefined): typeof read {
+  const known = new WeakMap<Entry, T>();
+  return (name, entry) => {
+    const value = known.get(entry) ?? read(name, entry);
+    if (value !== undefined) known.set(entry, value);
+    return value;
+  };
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name;
+}
+
+function withoutPrefix(key: string): string {
+  return key.startsWith(PREFIX) ? key.slice(PREFIX.length) : '';
+}
+
+function matches(schema: z.ZodType, value: string): boolean {
+  return schema.safeParse(value).success;
+}
+
+function by<T>(keyOf: (item: T) => string): (a: T, b: T) => number {
+  return (a, b) => (keyOf(a) < keyOf(b) ? -1 : keyOf(a) > keyOf(b) ? 1 : 0);
+}

@@ -1,0 +1,127 @@
+import type { LabelChanges, Labels } from '../../base/config/labels.ts';
+import type { SignedCard } from '../../base/records/signed-card.ts';
+import type { Agreement, Report } from '../timers/agree.ts';
+
+/** What stands in etcd below `/clusteros/v1/`. */
+export interface Registry {
+  readonly nodes: readonly RegisteredNode[];
+  /** Mesh address to node id. */
+  readonly addresses: Readonly<Record<string, string>>;
+  /** Name to node id. */
+  readonly names: Readonly<Record<string, string>>;
+  readonly holders: readonly Holder[];
+  readonly evicted: readonly string[];
+  /** What evicted nodes were called: their cards and records are gone. */
+  readonly evictedNames?: Readonly<Record<string, string>>;
+  readonly tokens: readonly Token[];
+  /** Roles on their way, by role; absent while there are none. */
+  readonly moves?: Readonly<Record<string, Move>>;
+  /** What holders report of the work of their roles, by role; absent while there is nothing. */
+  readonly reports?: Readonly<Record<string, RoleReport>>;
+  /** What workloads keep for all their nodes, by workload; absent while it is nothing. */
+  readonly kept?: Readonly<Record<string, Kept>>;
+  /** What operators changed of the labels in the settings of nodes, by id; absent while it is nothing. */
+  readonly labels?: Readonly<Record<string, LabelChanges>>;
+  /** Absent before the first one. */
+  readonly accounts?: Accounts;
+  /** Absent before the first report. */
+  readonly timers?: {
+    readonly agreed: Agreement | undefined;
+    /** Who may restart its etcd. */
+    readonly turn: string | undefined;
+    readonly reports: Readonly<Record<string, Report>>;
+  };
+}
+
+export interface RegisteredNode {
+  readonly id: string;
+  readonly signed: SignedCard;
+  /** ISO 8601. */
+  readonly registeredAt: string;
+  /** Of its settings; absent without any. */
+  readonly labels?: Labels | undefined;
+}
+
+export interface Holder {
+  readonly role: string;
+  readonly id: string;
+  /** etcd's create revision of the lease's key: greater for each later holder. */
+  readonly fence: string;
+  /** ISO 8601, the holder's clock. */
+  readonly since: string;
+  /** A service address that moves with the role. */
+  readonly address?: string | undefined;
+}
+
+/** It counts only while its holder has the role. */
+export interface RoleReport {
+  readonly fence: string;
+  /** One line for people. */
+  readonly summary: string;
+  /** For Prometheus: `{ jobs_running: 12 }`. */
+  readonly numbers?: Readonly<Record<string, number>> | undefined;
+}
+
+export interface Kept {
+  /** JSON, which the workload checks. */
+  readonly value: string;
+  /** etcd's revision of the last change: the next one names it. */
+  readonly revision: string;
+}
+
+/**
+ * A request of an operator to move a role to a node. It ends with a lease in etcd, whatever happens to the requester.
+ */
+export interface Move {
+  /** Node id. */
+  readonly to: string;
+  /** etcd's create revision of the wish. */
+  readonly fence: string;
+  /** etcd's revision of the answer; of the wish while there is none. */
+  readonly revision: string;
+  /** etcd's lease. */
+  readonly lease: string;
+  /** Of that node: only then the holder gives the role back. */
+  readonly answer?: 'ready' | { readonly reason: string; readonly endedBy: string } | undefined;
+}
+
+/** The people of the cluster, by name. */
+export interface Accounts {
+  /** Greater than the id of every account and group that there ever was. */
+  readonly nextId: number;
+  readonly users: readonly Account[];
+  readonly groups: readonly AccountGroup[];
+  /** Names of the settings' accounts that were created once; absent without any. */
+  readonly first?: readonly string[];
+}
+
+export interface Account {
+  readonly name: string;
+  /** Of the account, and of its own group. */
+  readonly id: number;
+  /** Lines of authorized_keys. */
+  readonly keys: readonly string[];
+  /** As crypt(5) has it. */
+  readonly password?: string | undefined;
+  /** See `accountRecord`. */
+  readonly link?: { readonly digest: string; readonly until: number } | undefined;
+  readonly disabled?: boolean | undefined;
+  /** Ids of groups; some may be gone. */
+  readonly groups: readonly number[];
+}
+
+export interface AccountGroup {
+  readonly name: string;
+  readonly id: number;
+}
+
+export interface Token {
+  readonly id: string;
+  /** base64 of the pre-shared key derived from the token's secret. */
+  readonly key: string;
+  /** ISO 8601, by the clock of the node that made it. */
+  readonly expires: string;
+  readonly ttlSeconds?: number | undefined;
+  readonly usesLeft: number;
+  readonly note?: string | undefined;
+}

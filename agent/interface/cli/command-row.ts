@@ -1,0 +1,27 @@
+import type { ExitName } from '../../base/errors.ts';
+import type { Context, Options } from './context.ts';
+
+type Action = (context: Context, options: never, args: readonly string[]) => Promise<Ended>;
+
+export interface CommandRow {
+  /** Words: `status`, `token create`. */
+  readonly name: string;
+  readonly summary: string;
+  readonly examples: readonly string[];
+  /** As commander writes them: `<node>`, `[words...]`. */
+  readonly args?: string;
+  /** Besides `--json`: flags, meaning, and perhaps a default. */
+  readonly options?: readonly (readonly [flags: string, meaning: string, usual?: string])[];
+  /** Works, but is not listed: for units and for other programs. */
+  readonly hidden?: boolean;
+  /** Loaded when it is run: `version` must not pay for the daemon. */
+  readonly load: () => Promise<Action>;
+}
+
+/** An exit other than `ok`, for a command that has already printed its result. */
+// biome-ignore lint/suspicious/noConfusingVoidType: most commands return nothing
+export type Ended = ExitName | void;
+
+export type Run = (context: Context, options: Options, args: readonly string[]) => Promise<Ended>;
+
+export const YES = ['-y, --yes', 'do not ask for confirmation'] as const;

@@ -1,0 +1,109 @@
+import { Command, CommanderError } from 'commander';
+import { AgentError, EXIT_CODES, type ExitName } from '../../base/errors.ts';
+import { FULL_VERSION } from '../../base/version.ts';
+import type { CommandRow, Run } from './command-row.ts';
+import { COMMANDS } from './commands.ts';
+import { completionRow } from './completion.ts';
+import type { Context, Options } from './context.ts';
+
+/** The program with all its commands. Parsing a command line runs one. */
+export function makeProgram(context: Context, ended: (as: ExitName) => void): Command {
+  const program = new Command('node-agent')
+    .description('The agent of a Cluster-OS node.')
+    .exitOverride()
+    .configureOutput({ writeOut: (text) => context.print('stdout', text), writeErr: () => {} })
+    .helpCommand(false)
+    .version(FULL_VERSION, '-V, --version', 'print the version; the command version shows more')
+    .addHelpText('after', `\n${exitCodeHelp()}`);
+  for (const row of [...COMMANDS, completionRow(program)]) addCommand(program, row, context, ended);
+  return program;
+}
+
+/** The program for those who only read its commands. */
+export function describeProgram(): Command {
+  return makeProgram({} as Context, () => {});
+}
+
+/** The command line. @returns a function from the arguments to the exit code; it throws what went wrong */
+export function createProgram(context: Context): (argv: readonly string[]) => Promise<number> {
+  let exit: ExitName = 'ok';
+  const program = makeProgram(context, (as) => {
+    exit = as;
+  });
+  return async (argv) => {
+    try {
+      if (argv.length === 0) program.outputHelp();
+      else await program.parseAsync(argv, { from: 'user' });
+      return EXIT_CODES[exit].code;
+    } catch (error) {
+      if (!(error instanceof CommanderError)) throw error;
+      if (error.exitCode === 0) return EXIT_CODES.ok.code;
+      throw usageError(error, argv);
+    }
+  };
+}
+
+function addCommand(
+  program: Command,
+  row: CommandRow,
+  context: Context,
+  ended: (as: ExitName) => void,
+): void {
+  const words = row.name.split(' ');
+  const last = words.pop() ?? row.name;
+  const parent = words.reduce((above, _word, at) => groupOf(above, words.slice(0, at + 1)), program);
+  const command = parent
+    .command(row.args === undefined ? last : `${last} ${row.args}`, { hidden: row.hidden ?? false })
+    .description(row.summary)
+    .option('--json', 'print JSON')
+    .allowExcessArguments(false)
+    .addHelpText(
+      'after',
+      `\nExamples:\n${row.examples.map((line) => `  ${line}`).join('\n')}\n\n${exitCodeHelp()}`,
+    );
+  for (const [flags, meaning, usual] of row.options ?? []) command.option(flags, meaning, usual);
+  command.action(async () => {
+    const run = (await row.load()) as Run;
+    ended((await run(context, command.opts<Options>(), command.args)) ?? 'ok');
+  });
+}
+
+/** `token` and `user key` are only names for what stands below them. */
+function groupOf(parent: Command, words: readonly string[]): Command {
+  const word = words.at(-1) ?? '';
+  const known = parent.commands.find((command) => command.name() === word);
+  if (known !== undefined) return known;
+  return parent.command(word).description(namesBelow(words).join(', ')).helpCommand(false);
+}
+
+function namesBelow(words: readonly string[]): string[] {
+  return COMMANDS.map(({ name }) => name).filter((name) => name.startsWith(`${words.join(' ')} `));
+}
+
+function exitCodeHelp(): string {
+  const lines = Object.values(EXIT_CODES).map(
+    ({ code, meaning }) => `  ${String(code).padEnd(3)} ${meaning}`,
+  );
+  return `Exit codes:\n${lines.join('\n')}`;
+}
+
+/** The mistake, and the help of the intended command, as far as it is known. */
+function usageError(error: CommanderError, argv: readonly string[]): AgentError {
+  const typed = [3, 2, 1].map((count) => argv.slice(0, count));
+  const group = typed.find((words) => namesBelow(words).length > 0) ?? [];
+  const meant = typed
+    .map((words) => words.join(' '))
+    .find((words) => COMMANDS.some(({ name }) => name === words));
+  const help = ['node-agent', meant ?? group.join(' '), '--help'].filter(Boolean).join(' ');
+  return new AgentError({
+    code: 'usage',
+    exit: 'usage',
+    // Commander's code for a command that only groups subcommands.
+    message:
+      error.code === 'commander.help'
+        ? `missing subcommand; expected ${namesBelow(group).join(', ')}`
+        : error.message.replace(/^error: /, '').replace(/\n/g, ' '),
+    fix: help,
+    cause: error,
+  });
+}

@@ -1,0 +1,191 @@
+import { readKeyFile } from '../../../settings/ssh-keys.ts';
+import { AgentError } from '../../base/errors.ts';
+import { files, terminal } from '../../base/host.ts';
+import { confirm } from '../../base/terminal/confirm.ts';
+import { table } from '../../base/terminal/table.ts';
+import { unknownAccount } from '../../cluster/accounts/names.ts';
+import { hashPassword } from '../../cluster/accounts/password.ts';
+import { type AccountWish, MOST_LINK_HOURS } from '../../cluster/accounts/requests.ts';
+import type { AccountsView, AccountView } from '../../cluster/accounts/view.ts';
+import { askAgent, type Context, type Options, printResult, rows } from './context.ts';
+import { send, type YesOptions } from './membership.ts';
+
+interface AddOptions extends Options {
+  readonly sshKey?: string;
+  readonly admin?: boolean;
+  readonly group?: string;
+  readonly password?: boolean;
+}
+
+type Names = readonly string[];
+
+export async function userAdd(context: Context, options: AddOptions, [name = '']: Names): Promise<void> {
+  const { sshKey, admin, group = '', password } = options;
+  await change(context, options, {
+    act: 'add',
+    name,
+    keys: sshKey === undefined ? [] : await keysIn(sshKey),
+    groups: [...group.split(',').filter(Boolean), ...(admin ? ['sudo'] : [])],
+    ...(password ? { password: await newPassword() } : {}),
+  });
+}
+
+export async function userList(context: Context, options: Options): Promise<void> {
+  const { users } = await accounts(context);
+  printResult(context, options, { users }, () =>
+    users.length === 0
+      ? 'no accounts; create one: node-agent user add NAME --ssh-key FILE'
+      : table(
+          ['NAME', 'ID', 'LOGIN', 'GROUPS'],
+          users.map((user) => [
+            user.name,
+            String(user.id),
+            loginOf(user),
+            user.groups.join(',') || undefined,
+          ]),
+        ).join('\n'),
+  );
+}
+
+function loginOf({ disabled, keys, password }: AccountView): string {
+  if (disabled) return 'disabled';
+  const ways = [
+    keys.length > 0 && `${keys.length} SSH ${keys.length === 1 ? 'key' : 'keys'}`,
+    password && 'password',
+  ];
+  return ways.filter(Boolean).join(', ') || 'none yet';
+}
+
+export async function userShow(context: Context, options: Options, [name = '']: Names): Promise<void> {
+  const user = (await accounts(context)).users.find((account) => account.name === name);
+  if (user === undefined) throw unknownAccount(name);
+  printResult(context, options, user, () => {
+    const keys = user.keys.map(
+      ({ fingerprint, comment = '' }) => ['SSH key', `${fingerprint} ${comment}`] as const,
+    );
+    return `${user.name}\n${rows([
+      ['id', String(user.id)],
+      ['login', loginOf(user)],
+      ['groups', user.groups.join(', ') || undefined],
+      ['home', user.home],
+      ...keys,
+    ])}`;
+  });
+}
+
+export async function userKeyAdd(
+  context: Context,
+  options: Options,
+  [name = '', file = '']: Names,
+): Promise<void> {
+  await change(context, options, { act: 'add-keys', name, keys: await keysIn(file) });
+}
+
+export async function userKeyRemove(
+  context: Context,
+  options: Options,
+  [name = '', key = '']: Names,
+): Promise<void> {
+  await change(context, options, { act: 'remove-key', name, key });
+}
+
+export async function userPasswd(
+  context: Context,
+  options: Options & { readonly remove?: boolean },
+  [name = '']: Names,
+): Promise<void> {
+  const password = options.remove ? {} : { password: await newPassword() };
+  await change(context, options, { act: 'set-password', name, ...password });
+}
+
+export async function userLoginLink(
+  context: Context,
+  options: Options & { readonly hours?: string },
+  [name = '']: Names,
+): Promise<void> {
+  const { hours = '24' } = options;
+  if (!/^[1-9]\d*$/.test(hours) || Number(hours) > MOST_LINK_HOURS) {
+    throw new AgentError({
+      code: 'account.link-hours',
+      exit: 'usage',
+      message: `invalid value for --hours: ${JSON.stringify(hours)}`,
+      fix: `give a number from 1 to ${MOST_LINK_HOURS}`,
+    });
+  }
+  await change(context, options, { act: 'login-link', name, hours: Number(hours) });
+}
+
+export async function userDisable(context: Context, options: Options, [name = '']: Names): Promise<void> {
+  await change(context, options, { act: 'disable', name });
+}
+
+export async function userEnable(context: Context, options: Options, [name = '']: Names): Promise<void> {
+  await change(context, options, { act: 'enable', name });
+}
+
+export async function userRemove(context: Context, options: YesOptions, [name = '']: Names): Promise<void> {
+  await confirm(context, options.yes, {
+    about: `The account ${name} will be removed, and its sessions on all nodes end.\nIts home directory stays. A new account of that name is another one, without access to it.`,
+    command: `node-agent user remove ${name}`,
+  });
+  await change(context, options, { act: 'remove', name });
+}
+
+export async function userGroupAdd(
+  context: Context,
+  options: Options,
+  [group = '', ...names]: Names,
+): Promise<void> {
+  await change(context, options, { act: 'join-group', group, names });
+}
+
+export async function userGroupRemove(
+  context: Context,
+  options: Options,
+  [group = '', ...names]: Names,
+): Promise<void> {
+  await change(context, options, { act: 'leave-group', group, names });
+}
+
+export async function userGroupList(context: Context, options: Options): Promise<void> {
+  const { groups } = await accounts(context);
+  printResult(context, options, { groups }, () =>
+    table(
+      ['GROUP', 'ID', 'MEMBERS'],
+      groups.map(({ name, id, members }) => [name, String(id), members.join(',') || undefined]),
+    ).join('\n'),
+  );
+}
+
+function accounts(context: Context): Promise<AccountsView> {
+  return askAgent<AccountsView>(context, '/v1/accounts');
+}
+
+async function change(context: Context, options: Options, wish: AccountWish): Promise<void> {
+  await send(context, options, '/v1/accounts', wish);
+}
+
+/** It goes to the agent only as a hash. */
+async function newPassword(): Promise<string> {
+  const password = await terminal.askSecret('New password: ');
+  if (!terminal.isInteractive() || (await terminal.askSecret('Repeat it: ')) === password) {
+    return hashPassword(password);
+  }
+  throw new AgentError({ code: 'account.password', exit: 'notDone', message: 'the passwords differ' });
+}
+
+const LARGEST_KEY_FILE = 64 * 1024;
+
+/** @throws AgentError `account.key-file` with every mistake */
+async function keysIn(file: string): Promise<string[]> {
+  const found = await files.readLinked(file, LARGEST_KEY_FILE);
+  const { keys, mistakes } = found === undefined ? { keys: [], mistakes: [] } : readKeyFile(found.bytes);
+  if (keys.length > 0 && mistakes.length === 0) return [...keys];
+  throw new AgentError({
+    code: 'account.key-file',
+    exit: 'usage',
+    message: found === undefined ? `there is no SSH key file ${file}` : `${file} has no valid public SSH key`,
+    evidence: mistakes.map(({ line, text }) => `${file}:${line}: ${text}`).join('\n') || undefined,
+    fix: 'pass a .pub file, such as ~/.ssh/id_ed25519.pub; to create one: ssh-keygen -t ed25519',
+  });
+}

@@ -1,0 +1,80 @@
+import {
+  type LabelChanges,
+  labelChangesSchema,
+  MOST_LABEL_BYTES,
+  MOST_LABELS,
+} from '../../base/config/labels.ts';
+import { AgentError } from '../../base/errors.ts';
+import { KEYS } from '../../base/records/keys.ts';
+import { isForNewer, jsonIn, labelsRecord, parseValue } from '../../base/records/records.ts';
+import type { Done } from '../../cluster/engine/done.ts';
+import { changeValue } from '../../cluster/etcd/change.ts';
+import type { EtcdClient } from '../../cluster/etcd/types.ts';
+import type { LabelWish } from './operations.ts';
+
+/** Two operators at once: each sees what the other did. */
+const ATTEMPTS = 5;
+
+/**
+ * Override labels of a node's settings. The node may be off: it reads the changes from etcd when it starts.
+ *
+ * @param node id
+ * @throws AgentError `label.most`, `label.busy`; EtcdError without a quorum
+ */
+export async function label(
+  etcd: Pick<EtcdClient, 'range' | 'txn'>,
+  node: string,
+  { name, changes, reset = false }: LabelWish,
+): Promise<Done> {
+  let after: LabelChanges = {};
+  const next = (value: string | undefined) => {
+    if (value !== undefined && isForNewer(jsonIn(value))) throw newer(name);
+    const before = value === undefined || reset ? undefined : parseValue(labelsRecord, value)?.changes;
+    after = { ...before, ...changes };
+    if (!labelChangesSchema.safeParse(after).success) throw tooMany(name);
+    return Object.keys(after).length === 0 ? undefined : JSON.stringify({ changes: after });
+  };
+  if (!(await changeValue(etcd, KEYS.labels(node), next, ATTEMPTS))) throw busy(name);
+  return {
+    done:
+      Object.keys(after).length === 0
+        ? `${name} has the labels of its settings`
+        : `${name} overrides the labels of its settings: ${wordsFor(after)}`,
+    note: 'Roles that may no longer run there move to another node; node-agent status shows where.',
+  };
+}
+
+/** `disk=ssd gpu-`, as they are said to `node-agent label`. Pure. */
+export function wordsFor(changes: LabelChanges): string {
+  const words = Object.entries(changes).map(([key, value]) =>
+    value === null ? `${key}-` : `${key}=${value}`,
+  );
+  return words.sort().join(' ');
+}
+
+function busy(name: string): AgentError {
+  return new AgentError({
+    code: 'label.busy',
+    exit: 'notDone',
+    message: `the labels of ${name} were changed by others during each of ${ATTEMPTS} attempts`,
+    fix: 'retry',
+  });
+}
+
+function newer(name: string): AgentError {
+  return new AgentError({
+    code: 'label.newer',
+    exit: 'refused',
+    message: `the changed labels of ${name} were written for a newer Cluster-OS`,
+    fix: 'run this command on a node with the newer image',
+  });
+}
+
+function tooMany(name: string): AgentError {
+  return new AgentError({
+    code: 'label.most',
+    exit: 'usage',
+    message: `too many changed labels on ${name}: expected at most ${MOST_LABELS} of ${MOST_LABEL_BYTES} bytes together, removals included`,
+    fix: `discard the earlier changes: node-agent label ${name} --reset`,
+  });
+}

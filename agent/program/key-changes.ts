@@ -1,0 +1,134 @@
+import type { Log } from '../base/log.ts';
+import { createEnrolServer, ENROL_KIND } from '../cluster/admission/enrol.ts';
+import { enrolmentController } from '../cluster/admission/enrolment.ts';
+import { keptEvictionsController } from '../cluster/admission/kept-evictions.ts';
+import { tokenClock } from '../cluster/admission/token-clock.ts';
+import { createTokenStore, type TokenEtcd } from '../cluster/admission/token-store.ts';
+import type { KeyHolder } from '../cluster/cluster-key/held-keys.ts';
+import { createLastVoters } from '../cluster/cluster-key/last-voters.ts';
+import { answerRekey } from '../cluster/cluster-key/rekey.ts';
+import { rekeyController } from '../cluster/cluster-key/rekey-controller.ts';
+import { rotationController } from '../cluster/cluster-key/rotation-controller.ts';
+import { type RotationEtcd, readRotation } from '../cluster/cluster-key/rotation-records.ts';
+import type { AddressHeard } from '../cluster/discovery/addresses-heard.ts';
+import { REKEY } from '../cluster/discovery/channel/answering.ts';
+import type { PeerChannel } from '../cluster/discovery/channel/channel.ts';
+import type { Refusals } from '../cluster/discovery/refusals.ts';
+import type { Controller } from '../cluster/engine/controller.ts';
+import type { Events } from '../cluster/events/recorder.ts';
+import { bootedAtMs } from '../cluster/time/booted-at.ts';
+import { caKeysOf, gossipKeys, keyInForce, keysInUse } from '../node/identity/key-uses.ts';
+import { fingerprint } from '../node/identity/keys.ts';
+import type { KeyChange } from '../runtime/contract/workload.ts';
+
+interface KeyChangeDeps {
+  readonly state: string;
+  readonly keys: KeyHolder;
+  readonly etcd: RotationEtcd & TokenEtcd;
+  readonly discovery: {
+    readonly channel: PeerChannel;
+    readonly addressesHeard: { list(): readonly AddressHeard[] };
+    readonly refusals: Refusals;
+  };
+  readonly gossip: { holdsKeys(keys: readonly Uint8Array[]): Promise<boolean> };
+  readonly consensus: { hasApplied(caKeys: readonly Uint8Array[]): boolean };
+  readonly self: () => string | undefined;
+  readonly clusterName: () => string;
+  readonly events: Pick<Events, 'record'>;
+  readonly log: Log;
+  /** Monotonic ms. */
+  readonly now: () => number;
+  /** @returns whether they are done with the phase */
+  readonly tellWorkloads: (change: KeyChange) => boolean;
+  readonly wallClock: () => Date;
+  /** In [0, 1), to spread load. */
+  readonly random: () => number;
+  /** From the system's generator. */
+  readonly randomBytes: (bytes: number) => Buffer;
+}
+
+export interface KeyChanges {
+  readonly controllers: readonly Controller[];
+  /** Etcd may be started again for new certificates now: during our turn, and after the key was replaced. */
+  mayRestart(): boolean;
+}
+
+/** etcd has this long to start again after the key was replaced; then it waits for its turn like any other. */
+const REPLACED_MS = 300_000;
+
+/** All by which a node gets the cluster key or another one; registers what peers may ask for it. */
+export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
+  const { keys, etcd, events, log, now, random } = deps;
+  const { channel, addressesHeard, refusals } = deps.discovery;
+  let replacedMs = Number.NEGATIVE_INFINITY;
+  const enrolServer = createEnrolServer({
+    tokens: createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes }),
+    clusterKey: () => keys.now()?.current,
+    clusterName: deps.clusterName,
+    isRotating: async () => {
+      const phase = (await readRotation(etcd))?.rotation.phase;
+      return phase !== undefined && phase !== 'done';
+    },
+  });
+  channel.handle(ENROL_KIND, async (peer) => {
+    const answer = await enrolServer(peer.token, peer.id);
+    if ('refused' in answer) refusals.record(peer.address, 'token', answer.refused);
+    else
+      events.record({
+        kind: 'node.enrolled',
+        summary: `gave the cluster key to the machine at ${peer.address}, by the token ${peer.token}`,
+        node: peer.id,
+        details: { address: peer.address, token: peer.token },
+      });
+    return answer;
+  });
+  channel.handle(REKEY, async ({ id, replacedKey, address }) => {
+    const fingerprints = () => {
+      const held = keys.now();
+      return held === undefined ? [] : keysInUse(held).map(fingerprint);
+    };
+    const answer = await answerRekey({ etcd, fingerprints }, id, replacedKey);
+    events.record({
+      kind: 'key.given',
+      summary: `gave the new cluster key to a node at ${address} that was away when it was changed`,
+      node: id,
+      details: { address, from: replacedKey, to: answer.newFingerprint },
+    });
+    return answer;
+  });
+  const common = { keys, events, log, now, random };
+  return {
+    mayRestart: () => keys.now()?.next !== undefined || now() - replacedMs < REPLACED_MS,
+    controllers: [
+      keptEvictionsController({ etcd, state: deps.state, events, wallClock: deps.wallClock }),
+      tokenClock({ etcd, state: deps.state, wallClock: deps.wallClock, bootedAtMs, now: deps.now }),
+      rotationController({
+        ...common,
+        etcd,
+        seen: ({ phase }) => {
+          const held = keys.now();
+          if (held !== undefined) deps.tellWorkloads({ everywhere: true, phase, key: keyInForce(held) });
+        },
+        isApplied: async (held) =>
+          deps.tellWorkloads({ everywhere: false, phase: held.next?.phase, key: keyInForce(held) }) &&
+          deps.consensus.hasApplied(caKeysOf(held)) &&
+          (await deps.gossip.holdsKeys(gossipKeys(held))),
+      }),
+      rekeyController({
+        ...common,
+        channel,
+        voters: createLastVoters(deps.state, deps.self),
+        addressesHeard: addressesHeard.list,
+        replaced: () => {
+          replacedMs = now();
+        },
+      }),
+      enrolmentController({
+        ...common,
+        state: deps.state,
+        call: channel.call,
+        addressesHeard: addressesHeard.list,
+      }),
+    ],
+  };
+}

@@ -1,0 +1,135 @@
+import * as path from 'node:path';
+import { AgentError } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
+import type { Log } from '../../base/log.ts';
+import type { Paths } from '../../base/paths.ts';
+import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
+import type { View } from '../../cluster/engine/controller.ts';
+import type { EtcdClient } from '../../cluster/etcd/types.ts';
+import { hasRoom, needRoom } from '../contract/disk-space.ts';
+import type { Role, RoleContext, StateFolder } from '../contract/workload.ts';
+import { type Time, textOf, withDeadline } from '../roles/deadline.ts';
+import type { StateKeeper, StateKeepers } from '../roles/state-keeper.ts';
+import { chooseCopies } from './copies.ts';
+import { createFolderSource } from './folder-source.ts';
+import { type Holder, startHolder } from './holder.ts';
+import { factsSchema } from './pack.ts';
+import { connectTo, eligibleFor, recoveriesIn, serveCopies } from './peers.ts';
+import { epochFrom } from './position.ts';
+import { replicaConditions, replicaState } from './report.ts';
+import { type Begin, restore } from './restore.ts';
+import { roleFolder } from './role-folder.ts';
+import type { Store } from './store.ts';
+import { createStores, notesFolder } from './stores.ts';
+
+interface ReplicasDeps {
+  readonly paths: Paths;
+  readonly channel: Pick<PeerChannel, 'handle' | 'open'>;
+  readonly client: Pick<EtcdClient, 'txn' | 'range'>;
+  readonly get: View['get'];
+  readonly log: Log;
+}
+
+/** Not that of the machine since its start, which goes in steps of 10 ms. */
+const TIME: Time = { nowMs: clock.monotonicMs, pause: clock.pause };
+const FACTS_MS = 1_000;
+
+/** The states of roles on this node: of those that it holds, and copies of others. */
+export function createReplicas(deps: ReplicasDeps): StateKeepers {
+  const { paths, channel, client, get } = deps;
+  const storeOf = createStores(paths, () => get('consensus')?.genesis);
+  serveCopies({ channel, get, client, storeOf });
+  const keepers = new Map<string, StateKeeper>();
+  return {
+    keeperOf(role) {
+      if (role.state === undefined) return undefined;
+      const keeper = keepers.get(role.name) ?? createKeeper(deps, role, role.state, storeOf);
+      keepers.set(role.name, keeper);
+      return keeper;
+    },
+  };
+}
+
+function createKeeper(
+  { paths, channel, client, get, log }: ReplicasDeps,
+  role: Role,
+  state: StateFolder,
+  storeOf: (role: string) => Promise<Store>,
+): StateKeeper {
+  const place = path.join(paths.state, state.folder);
+  let begun: { readonly begin: Begin; readonly store: Store; readonly epoch: string } | undefined;
+  let holder: Holder | undefined;
+  const ownId = () => {
+    const identity = get('facts')?.identity;
+    if (identity === undefined || identity instanceof AgentError) throw new Error('a holder has an identity');
+    return identity.id;
+  };
+  const nameOf = (id: string) =>
+    get('cards')?.find(({ card }) => card.id === id)?.card.name ?? id.slice(0, 8);
+  const connect = (epoch: string) => (id: string) => connectTo(channel, get, id, role.name, epoch);
+  const eligible = () => eligibleFor(get, role, ownId());
+
+  let facts: Readonly<Record<string, string>> = {};
+  /** A role that does not answer does not block its state: the previous facts are used. */
+  const factsOf = async (context: RoleContext) => {
+    try {
+      const told = state.facts?.(context) ?? Promise.resolve({});
+      facts = factsSchema.parse(await withDeadline(told, FACTS_MS, TIME));
+    } catch (error) {
+      log.warning('a role does not tell the facts of its state', { role: role.name, reason: textOf(error) });
+    }
+    return facts;
+  };
+
+  return {
+    async restore(fence, signal, isInUse) {
+      await needRoom(paths.state);
+      const epoch = epochFrom(fence, recoveriesIn(get));
+      const store = await storeOf(role.name);
+      const begin = await restore({
+        ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal, isInUse },
+        folder: roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) }),
+        connect: connect(epoch),
+        others: eligible,
+      });
+      begun = { begin, store, epoch };
+      return begin.restored;
+    },
+    begin(context) {
+      if (begun === undefined) throw new Error('nothing was restored');
+      const { begin, store, epoch } = begun;
+      holder = startHolder({
+        ...{ role: role.name, me: ownId(), epoch, store, begin, client, time: TIME },
+        source: createFolderSource({
+          ...{ folder: place, ignored: state.ignored },
+          ...{ nowMs: TIME.nowMs, wallMs: () => clock.wallClock().getTime() },
+        }),
+        connect: connect(epoch),
+        choose: (current, troubled) =>
+          chooseCopies({
+            ...{ role: role.name, eligible: eligible(), current, troubled },
+            voters: get('consensus')?.voters ?? [],
+          }),
+        facts: () => factsOf(context()),
+        isoNow: () => clock.wallClock().toISOString(),
+      });
+    },
+    health: () => hasRoom(paths.state),
+    async finish(clean, deadlineMs) {
+      const ending = holder;
+      if (ending === undefined) return;
+      // On a full disk programs end in order too, with less saved than they had.
+      const isWhole = clean && (await hasRoom(paths.state)) === true;
+      const isKept = await ending.finish(isWhole, deadlineMs);
+      if (!isKept) log.warning('the last changes of a role were not kept', { role: role.name });
+      if (holder === ending) holder = undefined;
+    },
+    handOver: async (deadlineMs) => (await holder?.handOver(deadlineMs)) ?? false,
+    end() {
+      void holder?.end();
+      [holder, begun] = [undefined, undefined];
+    },
+    state: () => holder && replicaState(holder.state(), ownId(), begun?.begin.restored.reason),
+    conditions: () => (holder ? replicaConditions(role.name, holder.state(), eligible(), nameOf) : []),
+  };
+}

@@ -1,0 +1,54 @@
+import * as path from 'node:path';
+import { appendLog, files, folders } from '../../base/host.ts';
+import type { Paths } from '../../base/paths.ts';
+import type { Genesis } from '../../base/records/card.ts';
+import { createTurns } from '../../cluster/engine/serial-queue.ts';
+import { openStore, type Store } from './store.ts';
+
+type Cluster = Pick<Genesis, 'uuid' | 'ancestors'>;
+
+/** Where this node notes which roles it has held: see `Folder.lastHeld`. */
+export function notesFolder({ run }: Pick<Paths, 'run'>): string {
+  return path.join(run, 'states');
+}
+
+/**
+ * The stores of all roles on this node. They belong to one cluster and to those recovered from it: the epochs of two
+ * clusters have no order. In any other cluster they begin empty, and the former ones stay in `replicas.old`.
+ *
+ * @returns the store of a role. It @throws AgentError `file.`, `disk.full`
+ */
+export function createStores(
+  paths: Pick<Paths, 'state' | 'run'>,
+  clusterNow: () => Cluster | undefined,
+): (role: string) => Promise<Store> {
+  const folder = path.join(paths.state, 'replicas');
+  const ownerFile = `${folder}.cluster`;
+  const open = new Map<string, Store>();
+  const { exclusive } = createTurns();
+
+  const setAside = async (): Promise<void> => {
+    for (const store of open.values()) await store.close();
+    open.clear();
+    await folders.removeTree(notesFolder(paths));
+    if ((await files.look(folder)) === undefined) return;
+    await folders.removeTree(`${folder}.old`);
+    await folders.moveDurable(folder, `${folder}.old`);
+  };
+
+  const claim = async ({ uuid, ancestors = [] }: Cluster): Promise<void> => {
+    const owner = (await files.readLimited(ownerFile, 100))?.bytes.toString('utf8');
+    if (owner === uuid) return;
+    if (owner !== undefined && !ancestors.includes(owner)) await setAside();
+    await files.writeDurable(ownerFile, uuid, 0o600);
+  };
+
+  return (role) =>
+    exclusive(async () => {
+      const cluster = clusterNow();
+      if (cluster !== undefined) await claim(cluster);
+      const store = open.get(role) ?? (await openStore(appendLog.openDisk(path.join(folder, role))));
+      open.set(role, store);
+      return store;
+    });
+}

@@ -1,0 +1,55 @@
+import { HOME_STORE } from '../../base/config/home.ts';
+import { clock } from '../../base/host.ts';
+import { confirm } from '../../base/terminal/confirm.ts';
+import { printable } from '../../base/terminal/table.ts';
+import { findMember } from '../../cluster/registry/find-node.ts';
+import type { MemberView } from '../../interface/api/view.ts';
+import { askAgent, type Context, orderAgent } from '../../interface/cli/context.ts';
+import { tell, type YesOptions } from '../../interface/cli/membership.ts';
+import { STEP_WORDS } from './move.ts';
+import { type HomeView, notMoved } from './operations.ts';
+
+interface MoveOptions extends YesOptions {
+  readonly copy?: boolean;
+}
+
+const LOOK_MS = 2_000;
+/** The copy keeps the machine busy. */
+const BUSY_MS = 60_000;
+
+/** @throws AgentError `home.not-moved`, `node.unknown` */
+export async function homeMove(context: Context, options: MoveOptions, [node = '']: readonly string[]) {
+  const { copy = true, yes } = options;
+  const { members } = await askAgent<{ members: readonly MemberView[] }>(context, '/v1/members');
+  const { id, name } = findMember(members, node);
+  await confirm(context, yes, {
+    about: `${name} will serve ${copy ? 'the home directories' : `what it has in ${HOME_STORE}: nothing is copied`}.
+Jobs and shells that work in a home directory during the switch can no longer write there: start them again.`,
+    command: `node-agent home move ${name}${copy ? '' : ' --no-copy'}`,
+  });
+  const before = await orderAgent<HomeView>(context, '/v1/home/move', { node: id, copy });
+  if (before.server === id) {
+    const cancelled = before.move === undefined ? '' : 'the move is cancelled; ';
+    return tell(context, options, { done: `${cancelled}the home directories stay on ${name}` });
+  }
+  const old = printable(members.find((it) => it.id === before.server)?.name ?? 'the old server');
+  if (copy)
+    context.print('stderr', `The move continues after Ctrl-C. To cancel it: node-agent home move ${old}\n`);
+  const { server, failure = 'the move was cancelled' } = await follow(context, before.revision);
+  if (server !== id) throw notMoved(printable(failure), `${old} still serves them; repeat the command`);
+  tell(context, options, {
+    done: `${name} serves the home directories; all nodes switch to it now`,
+    note: `The old copy stays in ${HOME_STORE} on ${old}. Make the setting workloads.home.server name ${name} too.`,
+  });
+}
+
+/** Without a deadline: a copy takes as long as its files need. */
+async function follow(context: Context, replaced: string): Promise<HomeView> {
+  for (let told = ''; ; await clock.pause(LOOK_MS)) {
+    const view = await askAgent<HomeView>(context, '/v1/home', BUSY_MS);
+    if (BigInt(view.revision) <= BigInt(replaced)) continue;
+    if (view.move === undefined) return view;
+    if (view.move.step !== told) context.print('stderr', `${STEP_WORDS[view.move.step]}\n`);
+    told = view.move.step;
+  }
+}

@@ -1,0 +1,43 @@
+import * as path from 'node:path';
+import { confirm } from '../../../base/terminal/confirm.ts';
+import type { Context, Options } from '../../../interface/cli/context.ts';
+import { mustBeFile, sendWithSnapshot, type YesOptions } from '../../../interface/cli/membership.ts';
+import { listFrom, type Source, saveFrom } from '../../../interface/cli/snapshot.ts';
+
+const COMMAND = 'node-agent k3s snapshot';
+const KUBERNETES: Source = {
+  route: '/v1/k3s/snapshots',
+  data: 'the data of Kubernetes',
+  secrets: 'all of its objects, including secrets',
+  command: COMMAND,
+  restore: `${COMMAND} restore FILE`,
+  none: 'no snapshots of Kubernetes on this node: its servers take one each hour',
+};
+
+interface RestoreOptions extends YesOptions {
+  readonly force?: boolean;
+}
+
+export async function k3sSnapshotSave(context: Context, options: Options, args: readonly string[]) {
+  await saveFrom(KUBERNETES, context, options, args);
+}
+
+export async function k3sSnapshotList(context: Context, options: Options) {
+  await listFrom(KUBERNETES, context, options);
+}
+
+export async function k3sSnapshotRestore(
+  context: Context,
+  options: RestoreOptions,
+  [name]: readonly string[],
+): Promise<void> {
+  const { force, yes } = options;
+  const snapshot = name === undefined ? undefined : path.resolve(name);
+  if (snapshot !== undefined) await mustBeFile(snapshot, `${COMMAND} list`);
+  await confirm(context, yes, {
+    about: `Kubernetes will begin again on this node, from ${snapshot ?? 'the newest data here'}. Later changes are lost, and the pods of its servers restart.
+The other servers set their data aside and join again; nothing is deleted.`,
+    command: [COMMAND, 'restore', snapshot, force && '--force'].filter(Boolean).join(' '),
+  });
+  await sendWithSnapshot(context, options, '/v1/k3s/restore', { snapshot, ...(force ? { force } : {}) });
+}

@@ -1,0 +1,28 @@
+import { AgentError } from '../../base/errors.ts';
+import { memory, processes } from '../../base/host.ts';
+import type { Context, Options } from '../../interface/cli/context.ts';
+import { servePage } from './serve.ts';
+
+/**
+ * The program of the role `page`, started by the agent that holds it.
+ *
+ * @throws AgentError when the role's lease ends: the unit is then failed, not finished
+ */
+export async function page({ paths }: Context, options: Options): Promise<void> {
+  const {
+    address = '',
+    port = '80',
+    socket = paths.statusSocket,
+    lease = '',
+  } = options as Record<string, string>;
+  const stop = processes.stopSignal();
+  memory.keepSmall();
+  const why = await servePage({ address, port: Number(port), socket, leaseFile: lease }, stop);
+  if (why === 'stopped') return;
+  throw new AgentError({
+    code: 'role.lease-over',
+    exit: 'notDone',
+    message: 'the lease of the role has expired; the status page stops',
+    fix: 'node-agent status says who holds it now',
+  });
+}

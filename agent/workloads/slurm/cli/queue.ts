@@ -1,0 +1,66 @@
+import { AgentError } from '../../../base/errors.ts';
+import { printable, table } from '../../../base/terminal/table.ts';
+import type { Done } from '../../../cluster/engine/done.ts';
+import {
+  askAgent,
+  type Context,
+  type Options,
+  orderAgent,
+  printResult,
+} from '../../../interface/cli/context.ts';
+import { send } from '../../../interface/cli/membership.ts';
+import type { LostJob } from '../recovery/record.ts';
+import { awaitJobs } from './await-jobs.ts';
+
+interface DrainOptions extends Options {
+  readonly reason?: string;
+  readonly wait?: boolean;
+}
+
+export async function slurmLost(context: Context, options: Options): Promise<void> {
+  const document = await askAgent<{ jobs: readonly LostJob[] }>(context, '/v1/slurm/lost');
+  printResult(context, options, document, ({ jobs }) =>
+    jobs.length === 0
+      ? 'no controller crash has removed a job from the queue'
+      : table(
+          ['JOB', 'NAME', 'USER', 'CRASH', 'NOW'],
+          jobs.map(({ was, name, user, at, now, reason }) => [
+            was,
+            name,
+            user === undefined ? undefined : String(user),
+            at,
+            now === undefined ? `lost: ${reason ?? 'unknown'}` : `submitted again as ${now}`,
+          ]),
+        ).join('\n'),
+  );
+}
+
+/** @throws AgentError `usage` without a reason, and what SLURM refuses */
+export async function slurmDrain(
+  context: Context,
+  options: DrainOptions,
+  [node = '']: readonly string[],
+): Promise<void> {
+  const { reason, wait } = options;
+  if (reason === undefined) {
+    throw new AgentError({
+      code: 'usage',
+      exit: 'usage',
+      message: 'missing --reason, which sinfo --list-reasons shows to users',
+      fix: `node-agent slurm drain ${printable(node)} --reason "new disk"`,
+    });
+  }
+  const done = await orderAgent<Done>(context, '/v1/slurm/drain', { node, reason });
+  if (wait) await awaitJobs(context, node, Number.POSITIVE_INFINITY);
+  printResult(context, options, done, (it) =>
+    wait ? `${it.done}, and no job runs there` : [it.done, it.note].filter(Boolean).join('\n'),
+  );
+}
+
+export async function slurmResume(
+  context: Context,
+  options: Options,
+  [node = '']: readonly string[],
+): Promise<void> {
+  await send(context, options, '/v1/slurm/resume', { node });
+}

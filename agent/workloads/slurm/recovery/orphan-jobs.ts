@@ -1,0 +1,73 @@
+import { expected } from '../../../base/errors.ts';
+import { clock } from '../../../base/host.ts';
+import type { RoleContext } from '../../../runtime/contract/workload.ts';
+import { type Said, saidBy } from '../journal.ts';
+import { askForJobs } from './nodes.ts';
+
+/**
+ * Batch jobs that run on a node although the queue has them as pending, or not at all: they began in the last seconds
+ * of the previous controller. SLURM would start them a second time, so the queue's entry is held until the node's job
+ * has exited.
+ */
+interface Stray {
+  /** Its number. */
+  readonly job: string;
+  /** It has exited normally. */
+  readonly done: () => Promise<void>;
+  /** SLURM has met it on its node, and ended it: it is to run again. */
+  readonly again: () => Promise<void>;
+}
+
+const HOUR_MS = 3_600_000;
+const SOON = 60;
+/** For a job's own report of its exit. */
+const REPORT_MS = 2_000;
+
+export interface Strays {
+  add(stray: Stray): void;
+  /** For so long, deal with those that end. */
+  follow(context: Pick<RoleContext, 'ask'>, ms: number, signal: AbortSignal): Promise<void>;
+}
+
+export function createStrays(): Strays {
+  const left = new Map<string, Stray>();
+  let looks = 0;
+  return {
+    add: (stray) => void left.set(stray.job, stray),
+    async follow(context, ms, signal) {
+      for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
+        // What fails is done at the next look.
+        if (left.size > 0) await look(context, signal).catch((error) => expected(error, 'program.'));
+        // Most are short, and the others are in no hurry.
+        const restMs = left.size > 0 && looks < SOON ? Math.min(leftMs, 1_000) : leftMs;
+        await clock.pause(restMs, signal);
+        leftMs -= restMs;
+      }
+    },
+  };
+
+  async function look(context: Pick<RoleContext, 'ask'>, signal: AbortSignal): Promise<void> {
+    looks += 1;
+    const { running, ended } = await askForJobs(context, HOUR_MS);
+    // A node that does not answer says nothing of its jobs.
+    const over = [...left].filter(([job]) => !running.has(job) && ended.has(job));
+    if (over.length === 0) return;
+    await clock.pause(REPORT_MS, signal);
+    if (signal.aborted) return;
+    const said = await saidBy('role-slurm-controller', 60);
+    for (const [job, stray] of over) {
+      await (endedBySlurm(job, said) ? stray.again() : stray.done());
+      left.delete(job);
+    }
+  }
+}
+
+/**
+ * slurmctld says so when it ends a job that it does not expect on a node; see validate_jobs_on_node in its node_mgr.c. A
+ * script that had exited by then still reports that, while one that is ended does not (batch_finish in mgr.c). Pure.
+ */
+export function endedBySlurm(job: string, said: readonly Pick<Said, 'text'>[]): boolean {
+  const met = new RegExp(`^error: (?:Orphan|Registered PENDING) .*(?:Job|Step)Id=${job}\\b`);
+  const exited = new RegExp(`^_?job_complete: (?:JobId=${job} WEXITSTATUS|invalid JobId=${job}$)`);
+  return said.some(({ text }) => met.test(text)) && !said.some(({ text }) => exited.test(text));
+}

@@ -1,0 +1,96 @@
+import { AgentError } from '../../../base/errors.ts';
+import { programs } from '../../../base/host.ts';
+import type { Paths } from '../../../base/paths.ts';
+import { forgetNode } from '../departed.ts';
+import { LEFT, stateOf } from '../node-state.ts';
+import { configFile } from '../programs.ts';
+import { type LostJob, readLost } from '../recovery/record.ts';
+import type { Answer, RunningJob, Wish } from './messages.ts';
+import { changeWaiting } from './waiting-jobs.ts';
+
+/** Of the answer's 64 KiB; see `discovery/channel/envelope.ts`. */
+const PAGE_BYTES = 40 * 1024;
+const COMMAND_MS = 4_000;
+
+/**
+ * Carry out an operator's command on the node that holds the controller.
+ *
+ * @param stateFolder slurmctld's
+ * @throws AgentError `slurm.refused` with SLURM's own words; `program.timeout`
+ */
+export async function carryOut(wish: Wish, paths: Paths, stateFolder: string): Promise<Answer> {
+  const ask = (...argv: [string, ...string[]]) => said(argv, paths);
+  if (wish.act === 'lost') return pageOf(await readLost(stateFolder), wish.from);
+  if ('user' in wish) return { changed: await changeWaiting(ask, wish.act, wish.user) };
+  const { node } = wish;
+  if (wish.act === 'jobs') {
+    const shown = await ask('squeue', '--all', '--noheader', `--nodelist=${node}`, '--format=%i|%u|%T|%j');
+    return { running: runningIn(shown) };
+  }
+  if (wish.act === 'drain') {
+    await ask('scontrol', 'update', `nodename=${node}`, 'state=drain', `reason=${wish.reason}`);
+    return {
+      done: `SLURM starts no more jobs on ${node}`,
+      note: `Running jobs continue. To undo: node-agent slurm resume ${node}`,
+    };
+  }
+  if (wish.act === 'retire') {
+    const update = ['scontrol', 'update', `nodename=${node}`, `reason=${LEFT}`] as const;
+    // Drained as well, or its last signs of life would bring it back.
+    await ask(...update, 'state=drain');
+    await ask(...update, 'state=down');
+    return { done: `${node} left` };
+  }
+  const { flags } = stateOf(await ask('scontrol', '--oneliner', 'show', 'node', node));
+  // SLURM refuses to resume a node that works.
+  if (!flags.some((flag) => ['DRAIN', 'DOWN', 'FAIL'].includes(flag))) {
+    return { done: `${node} already takes jobs` };
+  }
+  if (flags.includes('INVALID_REG')) {
+    if (await forgetNode(ask, node)) return { done: `${node} will take jobs with what it has now` };
+    throw new AgentError({
+      code: 'slurm.refused',
+      exit: 'notDone',
+      message: `${node} has less than before, and jobs that run or wait still name it`,
+      fix: `run this again when they have ended or were cancelled; squeue shows them`,
+    });
+  }
+  await ask('scontrol', 'update', `nodename=${node}`, 'state=resume');
+  return { done: `${node} takes jobs again` };
+}
+
+/** Pure. */
+export function runningIn(shown: string): RunningJob[] {
+  return shown.split('\n').flatMap((line) => {
+    // The name stands last, since it may hold anything.
+    const [, job, user, state, name] = /^([^|]*)\|([^|]*)\|([^|]*)\|(.*)$/.exec(line) ?? [];
+    return job && user && state ? [{ job, user, state, name: (name ?? '').slice(0, 100) }] : [];
+  });
+}
+
+/** As many as fit into an answer, and where the next page begins. Pure. */
+export function pageOf(all: readonly LostJob[], from: number): { lost: LostJob[]; next?: number } {
+  const lost: LostJob[] = [];
+  let bytes = 0;
+  for (const job of all.slice(from)) {
+    bytes += Buffer.byteLength(JSON.stringify(job)) + 1;
+    if (bytes > PAGE_BYTES && lost.length > 0) return { lost, next: from + lost.length };
+    lost.push(job);
+  }
+  return { lost };
+}
+
+async function said(argv: readonly [string, ...string[]], paths: Paths): Promise<string> {
+  const { code, stdout, stderr } = await programs.run(argv, {
+    environment: { SLURM_CONF: configFile(paths) },
+    timeoutMs: COMMAND_MS,
+  });
+  if (code === 0) return stdout;
+  throw new AgentError({
+    code: 'slurm.refused',
+    exit: 'notDone',
+    message: 'SLURM did not carry out the command',
+    evidence: stderr.trim().slice(-300) || `${argv.join(' ')} ended with ${code}`,
+    fix: 'sinfo --Node --long shows the nodes and their states',
+  });
+}
