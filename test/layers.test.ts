@@ -10,7 +10,10 @@ const wing = (name, rooms) => rooms.split(' ').map((room) => `agent/${name}/${ro
 const ROOMS = [
   'settings',
   // What everything stands on.
-  ...wing('base', 'errors.ts log.ts paths.ts wall-time.ts version.ts config records media host host.ts'),
+  ...wing(
+    'base',
+    'errors.ts log.ts paths.ts plural.ts wall-time.ts version.ts config records media host host.ts',
+  ),
   ...wing('base', 'own-record.ts systemd.ts terminal'),
   // One node: who it is, what its seed says, how it is installed.
   ...wing('node', 'identity seed status installer'),
