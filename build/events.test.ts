@@ -67,8 +67,11 @@ test('a failing stage emits an event, and its error is passed on unchanged', asy
   assert.deepEqual(kinds(events), ['started', 'failed']);
 });
 
-test('docs/events.md lists every event and its keys', async () => {
-  const manual = await readFile(path.join(import.meta.dirname, '..', 'docs', 'events.md'), 'utf8');
+test('docs/reference/build-events.md lists every event and its keys', async () => {
+  const manual = await readFile(
+    path.join(import.meta.dirname, '..', 'docs/reference/build-events.md'),
+    'utf8',
+  );
   const source = await readFile(path.join(import.meta.dirname, 'events.ts'), 'utf8');
   const said = [...source.matchAll(/readonly event: '(\w+)'/g)].map(([, kind]) => kind);
   assert.ok(said.length >= 7);

@@ -1,6 +1,6 @@
 /**
  * A build as programs follow it (`image --json`): each event is one line of JSON, with its kind in `event`. Kinds and
- * keys are only ever added to; see docs/events.md.
+ * keys are only ever added to; see docs/reference/build-events.md.
  */
 import { clock } from './host.ts';
 import type { Progress } from './progress.ts';

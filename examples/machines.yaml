@@ -1,4 +1,4 @@
-# Machines that answer on SSH, for clusteros-build rollout. All settings are in docs/machines.md.
+# Machines that answer on SSH, for clusteros-build rollout. All settings are in docs/guides/machines.md.
 version: 1
 
 # For all machines, unless a group or a machine says otherwise.

@@ -87,7 +87,7 @@ test('nodes without settings keep those of their seed', async () => {
 test('the manual shows the program of the example', () => {
   const read = (file: string) => readFileSync(path.join(import.meta.dirname, file), 'utf8');
   const [, ...program] = read('example/index.ts').split('\n');
-  assert.ok(read('../docs/pulumi.md').includes(program.join('\n')));
+  assert.ok(read('../docs/guides/pulumi.md').includes(program.join('\n')));
 });
 
 test('a mistake is reported before a machine is reached, and without the secret', () => {

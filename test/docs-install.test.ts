@@ -8,7 +8,7 @@ import { installSchema, parseInstallSettings } from '../agent/node/installer/set
 /** The manual of the installer says what the installer says. */
 
 const ROOT = path.join(import.meta.dirname, '..');
-const manual = readFileSync(path.join(ROOT, 'docs/install.md'), 'utf8');
+const manual = readFileSync(path.join(ROOT, 'docs/guides/install.md'), 'utf8');
 
 test('the manual explains every setting of install.yaml, and its example is valid', () => {
   const named = [...manual.matchAll(/^\| `([\w.]+)`/gm)].map(([, name]) => name);

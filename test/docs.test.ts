@@ -8,7 +8,7 @@ import { portTable } from '../agent/runtime/contract/ports.ts';
 /** What an operator may come across is explained in the manual: a new code, kind or setting must be added there. */
 
 const ROOT = path.join(import.meta.dirname, '..');
-const manual = readFileSync(path.join(ROOT, 'docs/cluster.md'), 'utf8');
+const manual = readFileSync(path.join(ROOT, 'docs/guides/cluster.md'), 'utf8');
 const named = new Set([...manual.matchAll(/`([a-z]+(?:[._][a-z0-9_-]+)*)`/g)].map(([, word]) => word));
 
 const sources = globSync('agent/**/*.ts', { cwd: ROOT })

@@ -7,9 +7,9 @@ import { serviceManager } from '../base/systemd.ts';
 import { makeSandbox } from '../testing/sandbox.ts';
 import { startCluster } from './assemble.ts';
 
-const DOCUMENT = path.join(import.meta.dirname, '..', '..', 'docs', 'architecture.md');
+const DOCUMENT = path.join(import.meta.dirname, '..', '..', 'docs/design/architecture.md');
 
-test('docs/architecture.md shows the controllers as they are (else: copy what this prints)', async (t) => {
+test('docs/design/architecture.md shows the controllers as they are (else: copy what this prints)', async (t) => {
   const { paths, environment } = makeSandbox(t);
   // An agent that stops before its first pass.
   const { api, done } = await startCluster({

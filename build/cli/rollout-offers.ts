@@ -32,7 +32,7 @@ export function addOffers(family: Command, context: Context): void {
     .action((token: string, flags: EachFlags) => admit({ ...flags, key: true, token }));
   overMachines(family.command('settings'))
     .description('give running nodes settings, which replace those of their seed')
-    .argument('<file>', 'a node.yaml; docs/cluster.md lists its settings')
+    .argument('<file>', 'a node.yaml; docs/reference/node-yaml.md lists its settings')
     .action(async (file: string, flags: EachFlags) =>
       give(context, flags, { 'node.yaml': await settingsIn(file) }),
     );
@@ -61,7 +61,7 @@ export async function offerOf(definition: Definition, flags: SeedFlags): Promise
 const SETTINGS = {
   name: 'settings',
   create: 'pass a file with settings of a node, such as node.yaml',
-  manual: 'docs/cluster.md',
+  manual: 'docs/reference/node-yaml.md',
 } as const;
 
 /** @throws OperatorError with every mistake: one look here spares a refusal by each node */

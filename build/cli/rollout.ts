@@ -32,7 +32,7 @@ Examples:
   ${COMMAND} rollout adopt --check                  show what would make them nodes
   ${COMMAND} rollout install lab.iso --check        show which disk the image would replace
 
-docs/machines.md shows how to write machines.yaml.
+docs/guides/machines.md shows how to write machines.yaml.
 `,
     );
   overMachines(family.command('check'))

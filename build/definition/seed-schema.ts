@@ -41,7 +41,7 @@ export const seedSchema = z.strictObject({
   network: z
     .union([z.literal('dhcp'), networkSchema])
     .default('dhcp')
-    .describe('dhcp on every wired interface, or a configuration of netplan: docs/network.md.'),
+    .describe('dhcp on every wired interface, or a configuration of netplan: docs/guides/network.md.'),
   timezone: z
     .string()
     .superRefine((name, context) => {

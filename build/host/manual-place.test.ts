@@ -8,10 +8,10 @@ import { withManual } from './manual-place.ts';
 test("a page of the installation is named by its path; the user's own paths stay", (t) => {
   const root = mkdtempSync(path.join(tmpdir(), 'cos-manual-'));
   t.after(() => rmSync(root, { recursive: true }));
-  mkdirSync(path.join(root, 'docs'));
-  writeFileSync(path.join(root, 'docs/page.md'), '');
+  mkdirSync(path.join(root, 'docs/guides'), { recursive: true });
+  writeFileSync(path.join(root, 'docs/guides/page.md'), '');
   assert.equal(
-    withManual('see docs/page.md, not my/docs/page.md or docs/other.md', root),
-    `see ${root}/docs/page.md, not my/docs/page.md or docs/other.md`,
+    withManual('see docs/guides/page.md, not my/docs/guides/page.md or docs/other.md', root),
+    `see ${root}/docs/guides/page.md, not my/docs/guides/page.md or docs/other.md`,
   );
 });

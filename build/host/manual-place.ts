@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import * as path from 'node:path';
 import { ROOT } from '../../bin/installation.mjs';
 
-const PAGE = /(?<=\s)docs\/[a-z-]+\.md\b/g;
+const PAGE = /(?<=\s)docs\/[a-z/-]+\.md\b/g;
 
 /** The text with the whole path of each page that this installation has, unless it is the current folder. */
 export function withManual(text: string, root: string = ROOT): string {

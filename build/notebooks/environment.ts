@@ -127,7 +127,7 @@ async function kernelEnvironment(
         code: 'notebooks.environment',
         message: `${tool} could not install the environment ${name}`,
         evidence: cause.evidence,
-        fix: `check the network, or lock it again for Linux on amd64${tool === 'pip' ? ` and Python ${PYTHONS[plan.base.name]}` : ''}: docs/notebooks.md`,
+        fix: `check the network, or lock it again for Linux on amd64${tool === 'pip' ? ` and Python ${PYTHONS[plan.base.name]}` : ''}: docs/guides/notebooks.md`,
         cause,
       });
     }

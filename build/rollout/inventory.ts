@@ -37,8 +37,8 @@ export interface Inventory {
 export const INVENTORY_NAME = 'machines.yaml';
 const INVENTORY = {
   name: 'inventory',
-  create: `pass another file with --inventory, or write one: docs/machines.md shows how. For a folder of Ansible, pass the file of: ${AS_ONE_FILE}`,
-  manual: 'docs/machines.md',
+  create: `pass another file with --inventory, or write one: docs/guides/machines.md shows how. For a folder of Ansible, pass the file of: ${AS_ONE_FILE}`,
+  manual: 'docs/guides/machines.md',
   largest: LARGEST_INVENTORY,
 } as const;
 const START: Origin = { place: { line: 1, column: 1 } };

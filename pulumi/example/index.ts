@@ -1,4 +1,4 @@
-/** The machines of `machines.yaml`, which run Cluster-OS, become one cluster. docs/pulumi.md shows how to run this. */
+/** The machines of `machines.yaml`, which run Cluster-OS, become one cluster. docs/guides/pulumi.md shows how to run this. */
 import * as pulumi from '@pulumi/pulumi';
 import { Cluster, machinesIn } from 'clusteros-pulumi';
 

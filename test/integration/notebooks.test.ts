@@ -1,5 +1,5 @@
 // needs: images, cpu 1.5, memory 5 GiB, deadlines, heavy
-/** The course of docs/people.md, in containers, with a real browser on their LAN. */
+/** The course of docs/guides/course.md, in containers, with a real browser on their LAN. */
 import assert from 'node:assert/strict';
 import * as path from 'node:path';
 import { after, before, describe, test } from 'node:test';

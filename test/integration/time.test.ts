@@ -64,7 +64,7 @@ test('a node asks the time server that DHCP names', { skip: DHCP }, async (t) =>
   );
 });
 
-/** As docs/time.md tells an operator to set the time. */
+/** As docs/guides/time.md tells an operator to set the time. */
 async function workAfterStepBack(first: Machine, machines: readonly Machine[]): Promise<void> {
   await eventually('the first node begins a session', () => beginsSession(first), WAIT);
   const sbatch = ['sbatch', '--parsable', '--output=/dev/null'];

@@ -1,4 +1,4 @@
-/** `npm run test:machines`: the scenarios on the machines of an inventory. docs/machines.md explains the variables. */
+/** `npm run test:machines`: the scenarios on the machines of an inventory. docs/guides/machines.md explains the variables. */
 import assert from 'node:assert/strict';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';

@@ -97,7 +97,7 @@ function wordsIn(root: string): Record<string, string[]> {
       .map((file) => readFileSync(path.join(root, file), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, ''))
       .join('\n');
   const [agent, all] = [code('agent/**/*.ts'), code('{agent,build,bin,qemu,packer,firstboot}/**/*.{ts,mjs}')];
-  const manual = code('{README,docs/*}.md');
+  const manual = code('{README,docs/**/*}.md');
   const found = (text: string, pattern: RegExp) =>
     [...text.matchAll(pattern)].map(([, ...parts]) => parts.join(' '));
   const dotted = (text: string, lines: RegExp) =>

@@ -33,8 +33,8 @@ test('a script of the build reaches the tests with images; an optional layer onl
 
 test('a helper reaches the tests that use it, and the manual only the checks of the tree', () => {
   assert.deepEqual(reachedBy('test/cluster/slurm/own-jobs.ts'), ['slurm']);
-  assert.deepEqual(reachedBy('docs/time.md'), []);
-  assert.ok(affected(tree, ['docs/time.md'], tests).includes('test/docs.test.ts'));
+  assert.deepEqual(reachedBy('docs/guides/time.md'), []);
+  assert.ok(affected(tree, ['docs/guides/time.md'], tests).includes('test/docs.test.ts'));
   assert.deepEqual(affected(tree, [], tests), []);
 });
 
@@ -49,8 +49,8 @@ test('a deleted file reaches those that still import it', () => {
 
 test('a page, an example or a notice reaches the tests that read it', () => {
   for (const [file, reader] of [
-    ['docs/events.md', 'build/events.test.ts'],
-    ['docs/architecture.md', 'agent/program/graph.test.ts'],
+    ['docs/reference/build-events.md', 'build/events.test.ts'],
+    ['docs/design/architecture.md', 'agent/program/graph.test.ts'],
     ['docs/agent.md', 'test/promises/surface.test.ts'],
     ['docs/clusteros-build.1', 'test/reference.test.ts'],
     ['examples/frozen.yaml', 'build/definition/schema.test.ts'],

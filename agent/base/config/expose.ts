@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { type Mistake, valueAt } from '../../../settings/mistakes.ts';
 import { PORT_SETTINGS, port } from './ports.ts';
 
-/** What every node can accept from the LAN for the node that serves it; see docs/gateway.md. */
+/** What every node can accept from the LAN for the node that serves it; see docs/guides/gateway.md. */
 const EXPOSABLE = ['page', 'jupyter', 'k3s-api'] as const;
 export type Exposable = (typeof EXPOSABLE)[number];
 

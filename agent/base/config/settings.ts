@@ -136,7 +136,7 @@ export const settingsSchema = z
     labels: labelsSchema.default({}).describe('labels of this node, such as disk: ssd'),
     users: usersSchema
       .default([])
-      .describe('first accounts of the cluster, each created once; see docs/accounts.md'),
+      .describe('first accounts of the cluster, each created once; see docs/guides/accounts.md'),
     workloads: workloadsSchema.prefault({}),
     roles: z
       .strictObject({

@@ -72,7 +72,7 @@ export function doneScreen(
 function takenText({ taken, refused }: Parameters<typeof doneScreen>[1]): string {
   if (taken.length > 0) return `Taken from the seed: ${taken.join(', ')}.`;
   const seed = refused.length > 0 ? 'Nothing was taken from the seed' : 'There was no seed';
-  return `${seed}: the machine waits for one, see docs/install.md.`;
+  return `${seed}: the machine waits for one, see docs/guides/install.md.`;
 }
 
 /** `/dev/sda (SAMSUNG MZ7, 480 GB, serial S1)` */

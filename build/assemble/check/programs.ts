@@ -6,7 +6,7 @@ import { type ImageFiles, type TreeFault, whyMissing } from './image-files.ts';
 
 /** The same folders as those of systemd's units. */
 const PATH = PROGRAM_ENVIRONMENT.PATH.split(':');
-/** Called only on a file system that the operator adds, together with its package: docs/home.md. */
+/** Called only on a file system that the operator adds, together with its package: docs/guides/home.md. */
 const OPTIONAL = ['btrfs'];
 
 /** @param removed by a layer, on purpose: a container has no chronyd */

@@ -104,7 +104,7 @@ function baseOf(facts: Facts, isAdopted: boolean): BaseName {
     throw no(
       'adopt.system',
       `cannot adopt ${facts.system} on ${facts.arch}`,
-      `adopt machines with ${BASE_NAMES.join(', ')} on x86_64; install others: docs/install.md`,
+      `adopt machines with ${BASE_NAMES.join(', ')} on x86_64; install others: docs/guides/install.md`,
     );
   if (!facts.systemd)
     throw no('adopt.systemd', 'it does not run systemd', 'start it with systemd as its first process');

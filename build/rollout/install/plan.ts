@@ -37,7 +37,7 @@ interface Plan {
   readonly leased: boolean;
 }
 
-export const USE_A_MEDIUM = 'install it from a stick or a disc: docs/install.md';
+export const USE_A_MEDIUM = 'install it from a stick or a disc: docs/guides/install.md';
 
 /** The same for one image and one cluster. */
 export function markOf({ disc, seed }: Wish): string {

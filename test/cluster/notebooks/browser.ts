@@ -101,7 +101,7 @@ export async function runAfterLosing(
   return { printed: await answer(code), seconds: Math.round((performance.now() - cutMs) / 1_000) };
 }
 
-/** For docs/people.md, with CLUSTEROS_PICTURES=docs/img. */
+/** For docs/guides/course.md, with CLUSTEROS_PICTURES=docs/img. */
 export async function picture(page: Page, name: string): Promise<void> {
   const folder = process.env.CLUSTEROS_PICTURES;
   if (folder !== undefined) await page.screenshot({ path: path.join(folder, `people-${name}.png`) });
