@@ -11,7 +11,7 @@ import {
   namesToRecord,
   packagesOf,
   readIndex,
-} from '../build/package-index/package-index.ts';
+} from '../test/package-index/package-index.ts';
 import { BASE_NAMES, type BaseName, type LayerFile } from './layer.ts';
 import { ALL_LAYERS, layersFor } from './layers.ts';
 
@@ -72,7 +72,7 @@ for (const base of BASE_NAMES) {
     const unknown: string[] = [];
     for (const name of new Set(ALL_LAYERS.flatMap((layer) => packagesOf(layer, base)).sort())) {
       const entry = index.packages[name];
-      assert.notEqual(entry, undefined, `${name} is not in the record: run build/package-index/record.ts`);
+      assert.notEqual(entry, undefined, `${name} is not in the record: run test/package-index/record.ts`);
       assert.ok(
         entry !== undefined && entry !== null && !('absent' in entry),
         `${base} has no package ${name}`,
@@ -96,7 +96,7 @@ for (const base of BASE_NAMES) {
     const unknown: string[] = [];
     for (const file of filesRelied(base).sort()) {
       const entry = index.files[file];
-      assert.notEqual(entry, undefined, `${file} is not in the record: run build/package-index/record.ts`);
+      assert.notEqual(entry, undefined, `${file} is not in the record: run test/package-index/record.ts`);
       assert.ok(entry, `no package of ${base} has ${file}`);
       if ('package' in entry) assert.ok(brought(base).has(entry.package), `no layer brings ${entry.package}`);
       else unknown.push(file);
@@ -108,11 +108,7 @@ for (const base of BASE_NAMES) {
   test(`the record of ${base} covers exactly the packages in use`, async () => {
     const index = await readIndex(base);
     const names = [...Object.keys(index.packages), ...Object.keys(index.files)];
-    assert.deepEqual(
-      names,
-      [...namesToRecord(), ...filesToRecord(base)],
-      'run build/package-index/record.ts',
-    );
+    assert.deepEqual(names, [...namesToRecord(), ...filesToRecord(base)], 'run test/package-index/record.ts');
   });
 }
 

@@ -124,7 +124,9 @@ const COSTLY = [
   ...['la57', 'svm', 'xsave', 'avx', 'avx2', 'erms', 'fsrm', 'smap', 'smep'],
   ...['ssse3', 'sse4.1', 'sse4.2', 'aes', 'pclmulqdq'],
 ];
-/** QEMU 7.2 can leave an operand in the flags after CMPXCHG16B, and Linux then panics: findings/qemu-cmpxchg16b.sh. */
+/**
+ * QEMU 7.2 can leave an operand in the flags after CMPXCHG16B, and Linux then panics: test/upstream/qemu-cmpxchg16b.sh.
+ */
 const FAULTY = ['cx16'];
 const EMULATED = `max,${[...COSTLY, ...FAULTY].map((each) => `${each}=off`).join()}`;
 

@@ -30,14 +30,7 @@ const ROOMS = [
   ...['build/errors.ts', 'build/both-or-neither.ts', 'build/file-systems.ts', 'build/secrets.ts'],
   ...['build/host', 'build/host.ts', 'build/may-write.ts', 'build/private-file.ts'],
   ...['build/cache', 'build/cache.ts', 'build/flash', 'build/doctor', 'qemu', 'firstboot', 'image-layers'],
-  ...[
-    'build/definition',
-    'build/progress.ts',
-    'build/events.ts',
-    'packer',
-    'build/package-index',
-    'build/rootfs',
-  ],
+  ...['build/definition', 'build/progress.ts', 'build/events.ts', 'packer', 'build/rootfs'],
   ...[
     'build/assemble',
     'build/large-files.ts',

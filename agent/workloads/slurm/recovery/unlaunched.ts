@@ -86,7 +86,7 @@ async function handOver(was: string, now: string, how: Parameters<typeof slurm>[
     const wanted = dependency.replace(former, `afterok:${now}(`).replaceAll(/\(\w+\)/g, '');
     await slurm(['scontrol', 'update', `jobid=${name}`, `dependency=${wanted}`], how);
     // In a partition that is down `DependencyNeverSatisfied` outlasts its dependency, until a hold; see
-    // findings/slurm-new-dependency-ignored.sh. Priority 0 is somebody else's hold.
+    // test/upstream/slurm-new-dependency-ignored.sh. Priority 0 is somebody else's hold.
     if (priority !== '0') for (const verb of ['hold', 'release']) await slurm(['scontrol', verb, name], how);
   }
 }

@@ -1,4 +1,4 @@
-# Sourced by the scripts about SLURM, no finding itself: `on_two_nodes PROGRAM` runs a shell program as root on
+# Sourced by the scripts about SLURM: `on_two_nodes PROGRAM` runs a shell program as root on
 # the first of two nodes, "one" and "two", of a SLURM of Debian 13 without any settings about MPI.
 #
 # The nodes are two slurmd in namespaces of this machine. Their packages are unpacked into a temporary folder (1 GB).

@@ -3,15 +3,15 @@
  * Records what Debian's archive has of the packages and files that the layers name, in debian-12.json and
  * debian-13.json beside this file. Run by hand, with the network, when a layer names something new:
  *
- *   node build/package-index/record.ts
+ *   node test/package-index/record.ts
  *
  * The Ubuntu records say what Ubuntu's public package pages say, each name with its page. They are written by hand:
  * here they only gain a line for each new name, to be filled in, and lose those that nobody needs any more.
  */
 import * as path from 'node:path';
-import { BASES, type BaseProfile } from '../definition/bases.ts';
-import { describeError, exitCodeOf, OperatorError } from '../errors.ts';
-import { clock, files, run, tryRun } from '../host.ts';
+import { BASES, type BaseProfile } from '../../build/definition/bases.ts';
+import { describeError, exitCodeOf, OperatorError } from '../../build/errors.ts';
+import { clock, files, run, tryRun } from '../../build/host.ts';
 import {
   type Entry,
   type FileEntry,

@@ -1,9 +1,9 @@
 import * as path from 'node:path';
 import * as z from 'zod';
+import { BASES } from '../../build/definition/bases.ts';
+import { files } from '../../build/host.ts';
 import { BASE_NAMES, type BaseName, type Layer } from '../../image-layers/layer.ts';
 import { ALL_LAYERS } from '../../image-layers/layers.ts';
-import { BASES } from '../definition/bases.ts';
-import { files } from '../host.ts';
 
 /**
  * What is known of a package in the archive of a base:
