@@ -6,7 +6,7 @@ import type { ConfigProblem } from './problems.ts';
 import { settingFields } from './settings.ts';
 
 /** Names for compatibility; `CLUSTEROS_*` takes precedence. */
-const ALIASES: Readonly<Record<string, readonly string[]>> = {
+export const ALIASES: Readonly<Record<string, readonly string[]>> = {
   NODE_NAME: ['name'],
   NODE_BOOTSTRAP: ['consensus.bootstrap'],
   NODE_JOIN: ['discovery.join'],
