@@ -32,7 +32,7 @@ function assertListed(table: readonly Meaning[], found: readonly string[]): void
     'add to test/manual/codes.ts',
   );
   const words = new Set(captured(agent, WORD));
-  const templates = captured(agent, /\b(?:code|kind): `([\w.${}-]*\.[\w.${}-]*)`/g).map(
+  const templates = captured(agent, /\b(?:code|kind): `((?:[\w.-]|\$\{[^}`]*\})+)`/g).map(
     (template) => new RegExp(`^${template.replaceAll(/\$\{.*?\}/g, '\\w+').replaceAll('.', '\\.')}$`),
   );
   const gone = listed.filter((code) => !words.has(code) && !templates.some((it) => it.test(code)));
@@ -95,6 +95,9 @@ test('every relative link in Markdown leads to a file, and to a heading if it na
   assert.deepEqual(broken, []);
 });
 
+/** Comments of layers name these pages of docs/guides/. To change a file of a layer changes its digest. */
+const FORMER_NAMES_IN_LAYERS = ['docs/docker.md', 'docs/time.md'];
+
 test('every page that the source names exists', () => {
   const files = globSync(['*.md', `${FOLDERS}/**/*`, 'pulumi/{,example/}*.ts'], {
     cwd: ROOT,
@@ -105,6 +108,7 @@ test('every page that the source names exists', () => {
   const missing = files.flatMap((file) =>
     captured(read(file), /(?<![\w/])(docs\/[a-z/-]+\.md)\b/g)
       .filter((page) => !existsSync(path.join(ROOT, page)))
+      .filter((page) => !(file.includes('/image-layers/') && FORMER_NAMES_IN_LAYERS.includes(page)))
       .map((page) => `${path.relative(ROOT, file)}: ${page}`),
   );
   assert.deepEqual(missing, []);
