@@ -79,8 +79,8 @@ function together(parts: readonly Extent[]): Extent {
 
 function exceeded({ values, characters, levels }: Extent, aliases: number): string | undefined {
   if (aliases > MOST_ALIASES) return `too many aliases: expected at most ${MOST_ALIASES}`;
-  if (values > MOST_VALUES) return `too many aliases: expected at most ${MOST_VALUES} values in all`;
+  if (values > MOST_VALUES) return `too many aliases: expected at most ${MOST_VALUES} values in total`;
   if (characters > MOST_CHARACTERS)
-    return `too many aliases: expected at most ${MOST_CHARACTERS >> 20} MiB of strings in all`;
+    return `too many aliases: expected at most ${MOST_CHARACTERS >> 20} MiB of strings in total`;
   return levels > DEEPEST ? TOO_DEEP : undefined;
 }

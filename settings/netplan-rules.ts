@@ -155,5 +155,5 @@ function tunnelMistakes({ kind, keys }: Device): Mistake[] {
   ];
   return paths
     .filter((path) => !/^(\/.+|[A-Za-z0-9+/]{43}=)$/.test(String(valueAt(keys, path))))
-    .map((path) => ({ path, text: 'expected a key of WireGuard, in base64 or as an absolute path' }));
+    .map((path) => ({ path, text: 'expected a WireGuard key, in base64 or as an absolute path' }));
 }

@@ -136,7 +136,7 @@ test('an address or route inside a range of the mesh, or of k3s with that layer,
   const lan = (address: string) => `ethernets: {e: {addresses: [${address}]}}`;
   assert.match(
     String(defined(lan('10.42.0.9/13'))),
-    /^4: 10.42.0.9\/13 overlaps the mesh's range 10.42.0.0\/16; set/,
+    /^4: 10.42.0.9\/13 overlaps the mesh range 10.42.0.0\/16; set/,
   );
   assert.match(
     String(defined('ethernets: {e: {routes: [{to: 10.42.7.0/24}]}}')),

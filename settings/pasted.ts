@@ -11,7 +11,7 @@ const CHARACTERS: readonly (readonly [RegExp, string, string])[] = [
 
 /** `a no-break space (U+00A0) in column 5: replace it with a space`; undefined for a line without such a thing. */
 export function pastedIn(line: string): string | undefined {
-  if (/^\s*(```|~~~)/.test(line)) return 'a code fence of Markdown: delete the line';
+  if (/^\s*(```|~~~)/.test(line)) return 'a Markdown code fence: delete the line';
   if (/^(\([\w.-]+\) )?(\[?[\w.-]+@[\w.-]+[: ][^$#%]{0,200}[$#%]|PS [^>]{1,200}>|[$%]) \S/.test(line))
     return 'a shell prompt: delete it and its command';
   for (const [pattern, name, fix] of CHARACTERS) {

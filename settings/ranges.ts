@@ -15,7 +15,7 @@ const WIDEST = 8;
 
 export function meshRange(range: string): OwnRange {
   const fix = 'set mesh.range to a private range that no LAN or route uses, the same on all nodes';
-  return { range, name: "the mesh's range", fix };
+  return { range, name: 'the mesh range', fix };
 }
 
 /** @param used an IPv4 address, with or without a prefix; anything else overlaps nothing */

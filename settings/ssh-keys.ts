@@ -66,7 +66,7 @@ export function readKeyFile(bytes: Uint8Array): KeyFile {
 
 const OTHER_FORMS: readonly (readonly [RegExp, string])[] = [
   [/PRIVATE KEY|^PuTTY-User-Key-File/m, PRIVATE],
-  [/^---- BEGIN SSH2 PUBLIC KEY/m, 'this is the form of RFC 4716; convert it: ssh-keygen -i -f FILE'],
+  [/^---- BEGIN SSH2 PUBLIC KEY/m, 'this is RFC 4716 format; convert it: ssh-keygen -i -f FILE'],
   [/^-----BEGIN (RSA )?PUBLIC KEY/m, 'this is PEM; convert it: ssh-keygen -i -m PKCS8 -f FILE'],
 ];
 

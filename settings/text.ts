@@ -23,7 +23,7 @@ export function readText(bytes: Uint8Array): TextReading {
   const reason =
     text[bad] === '\ufffd'
       ? 'the file is not text: expected UTF-8'
-      : 'the file is not text: it holds control characters';
+      : 'the file is not text: it contains control characters';
   return { reason, place: placeInText(text, bad) };
 }
 

@@ -25,7 +25,7 @@ function readers(text: string | Uint8Array): string[][] {
 test('a second YAML document is refused in all three settings files', () => {
   for (const text of ['{}\n---\n{}\n', '# x\n---\n{}\n---\n# only a comment\n', '{}\n...\n---\nwipe: all\n'])
     for (const mistakes of readers(text))
-      assert.match(mistakes.join('\n'), /^f:\d:1: a second document begins here: expected one$/, text);
+      assert.match(mistakes.join('\n'), /^f:\d:1: a second document starts here: expected one$/, text);
 });
 
 test('duplicate and unknown keys give the same errors in all three settings files', () => {
@@ -95,7 +95,7 @@ test('unknown and recursive aliases are mistakes with their place', () => {
   assert.deepEqual(said('a: 1\nb: *c\n'), ['f:2:4: unknown alias']);
   const levels = Array.from({ length: 12 }, (_, i) => `k${i}: &k${i} [${`*k${i - 1},`.repeat(9)}]`);
   assert.deepEqual(said(`k: &k-1 [x]\n${levels.join('\n')}\n`), [
-    'f:1:1: too many aliases: expected at most 1000000 values in all',
+    'f:1:1: too many aliases: expected at most 1000000 values in total',
   ]);
   assert.deepEqual(said('a: &a [*a]\n'), ['f:1:8: an alias inside its own anchor']);
 });
@@ -143,7 +143,7 @@ test('a mistake that comes from pasting names its cause in all three settings fi
     ['na\u200bme: lab\n', /an invisible character \(U\+200B\) in column 3/],
     ['\u201cname\u201d: lab\n', /a typographic quote/],
     ['me@box:~$ cat file\nname: lab\n', /a shell prompt/],
-    ['```yaml\nname: lab\n```\n', /a code fence/],
+    ['```yaml\nname: lab\n```\n', /a Markdown code fence/],
   ] as const)
     for (const mistakes of readers(text)) assert.match(mistakes.join('\n'), cause);
 });

@@ -7,7 +7,7 @@
 export const EXIT_CODES = {
   ok: { code: 0, meaning: 'done' },
   internal: { code: 1, meaning: 'internal error; please report it with this output' },
-  usage: { code: 2, meaning: 'the command line or the configuration is wrong' },
+  usage: { code: 2, meaning: 'invalid command line or configuration' },
   refused: { code: 3, meaning: 'the identity or a key was refused; nothing has been replaced' },
   notDone: { code: 4, meaning: 'nothing was done: the cluster cannot do it now, or it was not confirmed' },
   storage: { code: 5, meaning: 'a file or folder could not be read or written' },

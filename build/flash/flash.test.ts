@@ -130,7 +130,7 @@ test('a stick removed while writing is reported as gone', needsLoops(), async (t
     };
     await assert.rejects(
       flashTo(t, stick, image.zst, { onPhase }),
-      /the device was disconnected|was pulled out|nothing can be read/,
+      /the device was disconnected|was unplugged|empty read/,
     );
   }
 });
@@ -148,7 +148,7 @@ test('a removed stick gives an error with a fix and its own exit code', needsLoo
     },
   });
   assert.equal(code, 5, said);
-  assert.match(said, /the device was disconnected[\s\S]*plug it in again/);
+  assert.match(said, /the device was disconnected[\s\S]*reconnect it/);
 });
 
 test(
@@ -213,10 +213,7 @@ test('a stick that is too small, in use, or has another sector size is refused',
   const busy = plugIn(t, folder, 12 * MIB);
   const held = await blockDevice.openBlockDevice(busy.path, { ...busy, writable: true });
   t.after(() => held.close());
-  assert.match(
-    (await runCli('flash', '--allow-loop', busy.path, image.zst)).stderr,
-    /something else uses it/,
-  );
+  assert.match((await runCli('flash', '--allow-loop', busy.path, image.zst)).stderr, /the device is busy/);
   const large = plugIn(t, folder, 12 * MIB, 4096);
   assert.match(
     (await runCli('flash', '--allow-loop', large.path, image.zst)).stderr,

@@ -11,7 +11,7 @@ export interface Piece {
 const SECTOR = 512;
 const LVM_CRC_START = 0xf597a6cf;
 
-/** The label of a physical volume of LVM2 (lib/format_text/layout.h): in the second sector. */
+/** The label of a physical LVM volume2 (lib/format_text/layout.h): in the second sector. */
 export function lvmLabel(): Piece {
   const bytes = Buffer.alloc(SECTOR);
   bytes.write('LABELONE', 0, 'latin1');

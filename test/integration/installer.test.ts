@@ -88,9 +88,9 @@ describe('the installer at the console', { skip: CONSOLE }, () => {
 
   test('a machine without another disk shows that there is nothing to install to', () => {
     assert.match(begun, /1 +\/dev\/sd[a-z] +\S+ \S+ +.* STICK +usb\n +- the installer runs from it/);
-    const why = /Nothing is installed: this machine has no disk but the one that the installer runs from\./;
+    const why = /Cannot install: this machine has no disk other than the installer's own\./;
     assert.match(unfolded(begun), why);
-    assert.match(unfolded(begun), /To go on: connect a disk, or check the disk controller\./);
+    assert.match(unfolded(begun), /Fix: connect a disk, or check the disk controller\./);
   });
 
   test('small drives and drives with data are refused, each with its reason', async () => {
@@ -100,19 +100,16 @@ describe('the installer at the console', { skip: CONSOLE }, () => {
       await plug(name, await usedDisk(folder, { name, bus: 'usb' }, what));
     }
     const said = unfolded(await say(machine, 'r'));
-    assert.match(said, /SMALL usb - too small: 4\.0 GB, at least 8 GB are needed/);
+    assert.match(said, /SMALL usb - too small: 4\.0 GB, at least 8 GB required/);
     assert.match(said, /DATA usb - holds a partition table \(gpt\), partition sd[a-z]1 \(ext4 "photos"\)/);
-    assert.match(said, /LVM usb - holds a volume of LVM \(LVM2_member\)/);
-    assert.match(said, /RAID usb - holds a member of a RAID \(linux_raid_member\)/);
-    assert.match(said, /Nothing is installed: no disk is empty and large enough/);
-    assert.match(said, /To go on: connect an empty disk, or allow one to be wiped: install\.yaml, wipe:/);
+    assert.match(said, /LVM usb - holds an LVM volume \(LVM2_member\)/);
+    assert.match(said, /RAID usb - holds a RAID member \(linux_raid_member\)/);
+    assert.match(said, /Cannot install: no disk is empty and large enough/);
+    assert.match(said, /Fix: connect an empty disk, or allow one to be wiped: install\.yaml, wipe:/);
     await picture('refused');
     assert.match(unfolded(await say(machine, 'SMALL')), /cannot be used: - too small/);
     assert.match(unfolded(await say(machine, 'STICK')), /cannot be used: - the installer runs from it/);
-    assert.match(
-      unfolded(await say(machine, 'LVM')),
-      /WILL BE DESTROYED: - a volume of LVM .*Type the serial/,
-    );
+    assert.match(unfolded(await say(machine, 'LVM')), /WILL BE DESTROYED: - an LVM volume .*Type the serial/);
     assert.match(await say(machine, 'yes'), /That is not LVM/);
     assert.match(await say(machine, ''), /Nothing was done/);
   });
@@ -122,7 +119,7 @@ describe('the installer at the console', { skip: CONSOLE }, () => {
     await plug('TWO', await blankDisk(folder, { name: 'TWO' }), 1);
     const said = unfolded(await say(machine, 'r'));
     assert.match(said, /there are several empty disks: \/dev\/nvme\dn1, \/dev\/nvme\dn1\./);
-    assert.match(said, /To go on: name one by serial: install\.yaml, disk: \{serial: \.\.\.\}/);
+    assert.match(said, /Fix: select one by serial: install\.yaml, disk: \{serial: \.\.\.\}/);
     for (const name of ['ONE', 'TWO']) await pullOut(machine, name);
   });
 
@@ -133,14 +130,14 @@ describe('the installer at the console', { skip: CONSOLE }, () => {
     assert.match(serial, /Type the serial of the disk \(DATA\) to install/);
     assert.match(await withSettings('wipe: all\n'), /the wipe setting matches several disks: \/dev\/sd/);
     const all = await withSettings('wipe: all\ndisk: {serial: RAID}\n');
-    assert.match(all, />\d \S+ .* RAID usb - WILL BE DESTROYED: a member of a RAID/);
-    assert.match(await withSettings('wipe: OTHER\n'), /Nothing is installed: no disk is empty/);
+    assert.match(all, />\d \S+ .* RAID usb - WILL BE DESTROYED: a RAID member/);
+    assert.match(await withSettings('wipe: OTHER\n'), /Cannot install: no disk is empty/);
   });
 
   test('an unattended refusal names every drive, its reason and a fix', async () => {
     const said = await withSettings('unattended: true\n');
     assert.match(said, /no disk is empty and large enough/);
-    assert.match(said, /holds a volume of LVM.*too small|too small.*holds a volume of LVM/);
+    assert.match(said, /holds an LVM volume.*too small|too small.*holds an LVM volume/);
     assert.match(said, /allow one to be wiped.*Press Enter to start over/);
     assert.match(await withSettings('unatended: true\n'), /install\.yaml.*unatended/);
   });
@@ -168,9 +165,9 @@ describe('the installer at the console', { skip: CONSOLE }, () => {
     const done = unfolded(await asked(machine, from, INSTALL_LIMIT_MS));
     assert.match(
       done,
-      /Installed to \S+ \(.*, serial NEW\); all of it was read back\. Taken from the seed: cluster\.key/,
+      /Installed to \S+ \(.*, serial NEW\) and verified\. Taken from the seed: cluster\.key/,
     );
-    assert.match(done, /Pull out the stick and restart\. Type reboot or poweroff: $/);
+    assert.match(done, /Remove the stick and reboot\. Type reboot or poweroff: $/);
     await picture('done');
     await machine.crash();
     assert.ok(await isBootable(disk));

@@ -9,9 +9,9 @@ export type Exposable = (typeof EXPOSABLE)[number];
 const isAddress = (text: string) => z.union([z.ipv4(), z.ipv6()]).safeParse(text).success;
 
 export const exposeSchema = z.strictObject({
-  page: port.optional().describe('port on the LAN for the status page, by HTTPS; closed when absent'),
-  jupyter: port.optional().describe('port on the LAN for notebooks, by HTTPS; closed when absent'),
-  'k3s-api': port.optional().describe("port on the LAN for Kubernetes' API; closed when absent"),
+  page: port.optional().describe('LAN port for the status page (HTTPS); closed if unset'),
+  jupyter: port.optional().describe('LAN port for notebooks (HTTPS); closed if unset'),
+  'k3s-api': port.optional().describe('LAN port for the Kubernetes API; closed if unset'),
   slurm: z
     .literal('ssh')
     .optional()
@@ -20,13 +20,13 @@ export const exposeSchema = z.strictObject({
     .string()
     .refine(isAddress, 'expected an IP address, such as 192.168.1.50 or fd00::50')
     .optional()
-    .describe('free address of the LAN, which is always on a living node'),
+    .describe('unused LAN address that is always assigned to a live node'),
   certificate: z
     .string()
     .regex(/^(\/[\w.-]+)+$/, 'expected an absolute path of letters, digits and . _ -')
     .optional()
     .describe(
-      "PEM file with a certificate, its chain and its key, in place of one by the cluster's authority",
+      'PEM file with a certificate, its chain and its key; replaces the certificate from the cluster CA',
     ),
 });
 

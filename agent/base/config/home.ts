@@ -16,7 +16,7 @@ export const BACKUP_MARK = '.backed-up';
 const NODE = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
 /** No blanks and no control characters: a unit of systemd has them on one line. */
-const word = (what: string) => z.string().regex(/^[^\s\p{Cc}]{0,1000}$/u, `expected ${what}, without blanks`);
+const word = (what: string) => z.string().regex(/^[^\s\p{Cc}]{0,1000}$/u, `expected ${what}, without spaces`);
 
 /** Neither a server nor a source: each node has its own home directories. */
 export const homeShape = {
@@ -27,26 +27,24 @@ export const homeShape = {
       'expected the name of a node, or a label such as disk=hdd',
     )
     .default('')
-    .describe(
-      'node that serves the home directories of all: its name, or a label that only it has, such as disk=hdd',
-    ),
+    .describe('node that serves all home directories: its name, or a label unique to it, such as disk=hdd'),
   quota: z
     .number('expected a number of GiB, such as 20 or 0.5')
     .min(0, 'expected 0 or more')
     .max(1_000_000, 'expected at most 1000000')
     .default(0)
-    .describe('what each account may store on that node, in GiB; 0 is no limit'),
+    .describe('storage quota per account on that node, in GiB; 0 means no limit'),
   mount: z
     .strictObject({
       source: word('nas:/export/home')
         .default('')
-        .describe('home directories that the lab already has, such as nas:/export/home'),
+        .describe('existing home directories to mount, such as nas:/export/home'),
       type: z
         .string()
-        .regex(/^[a-z0-9][a-z0-9._-]{0,30}$/, 'expected a type of file system, such as nfs4 or cifs')
+        .regex(/^[a-z0-9][a-z0-9._-]{0,30}$/, 'expected a file system type, such as nfs4 or cifs')
         .default('nfs4')
-        .describe('their type: any that the kernel mounts'),
-      options: word('options such as vers=4.2,sec=sys').default('').describe('their options, see mount(8)'),
+        .describe('file system type; any that the kernel can mount'),
+      options: word('options such as vers=4.2,sec=sys').default('').describe('mount options, see mount(8)'),
     })
     .prefault({}),
 } as const;

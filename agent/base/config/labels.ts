@@ -24,7 +24,7 @@ const value = z
 const few = [
   (labels: object) =>
     Object.keys(labels).length <= MOST_LABELS && JSON.stringify(labels).length <= MOST_LABEL_BYTES,
-  `expected at most ${MOST_LABELS} labels, of ${MOST_LABEL_BYTES} bytes together`,
+  `expected at most ${MOST_LABELS} labels, ${MOST_LABEL_BYTES} bytes in total`,
 ] as const;
 
 export const labelsSchema = z.record(key, value).refine(...few);

@@ -28,12 +28,12 @@ const MAX_SHOWN = 50;
 export function configError(problems: readonly ConfigProblem[]): AgentError {
   const shown = problems.slice(0, MAX_SHOWN).map(describeProblem);
   if (problems.length > MAX_SHOWN) shown.push(`and ${problems.length - MAX_SHOWN} more`);
-  const count = problems.length === 1 ? 'a mistake' : `${problems.length} mistakes`;
+  const count = problems.length === 1 ? '1 error' : `${problems.length} errors`;
   return new AgentError({
     code: 'config.invalid',
     exit: 'usage',
     message: `the settings have ${count}`,
     evidence: shown.join('\n'),
-    fix: 'correct the lines above; the agent reads them again within seconds (the environment: on a restart)',
+    fix: 'correct the lines above; the agent reloads files within seconds, and the environment on restart',
   });
 }

@@ -34,7 +34,7 @@ const joinAddress = z.string().refine(isJoinAddress, 'expected host, host:port o
 
 export const settingsSchema = z
   .strictObject({
-    name: label.optional().describe('name of the node; the host name when absent'),
+    name: label.optional().describe('node name; defaults to the host name'),
     cluster: z
       .strictObject({ name: label.default('clusteros').describe('name of the cluster') })
       .prefault({}),
@@ -48,7 +48,7 @@ export const settingsSchema = z
             'expected a DNS name, such as _clusteros._tcp.lab.example',
           )
           .optional()
-          .describe('name whose SRV records say where nodes are'),
+          .describe('DNS name whose SRV records list the nodes'),
         port: port
           .default(initialPort('discovery', 'port'))
           .describe('cards, tcp, and the broadcast beacon, udp'),
@@ -64,7 +64,7 @@ export const settingsSchema = z
       .strictObject({
         peer_port: port
           .default(initialPort('consensus', 'peer_port'))
-          .describe('etcd members among themselves, tcp in the mesh'),
+          .describe('etcd peer traffic, tcp in the mesh'),
         client_port: port
           .default(initialPort('consensus', 'client_port'))
           .describe('etcd clients, tcp in the mesh'),
@@ -73,20 +73,20 @@ export const settingsSchema = z
           .min(1)
           .max(1000)
           .optional()
-          .describe('expected number of nodes; a majority must meet before a cluster begins'),
-        bootstrap: z.boolean().default(false).describe('this node begins the cluster'),
+          .describe('expected number of nodes; a majority must be present to bootstrap the cluster'),
+        bootstrap: z.boolean().default(false).describe('bootstrap the cluster on this node'),
         timers: z
           .enum(['auto', ...STEP_NAMES, 'lan'])
           .default('auto')
           .describe(
-            'pace of etcd and of every limit: auto fits the machines; fast, normal (or its former name lan), slow, slowest',
+            'timing profile for etcd and all timeouts: auto adapts to the machines; fast, normal (alias: lan), slow, slowest',
           ),
         grace: z
           .int()
           .min(5)
           .max(86_400)
           .optional()
-          .describe('seconds after which a dead voter is replaced; by the timers when absent, 60 at least'),
+          .describe('seconds before a dead voter is replaced, at least 60; the default depends on timers'),
       })
       .prefault({}),
     mesh: z
@@ -99,7 +99,7 @@ export const settingsSchema = z
             'expected a private IPv4 range with its network address, such as 10.42.0.0/16',
           )
           .default('10.42.0.0/16')
-          .describe('addresses of the mesh'),
+          .describe('address range of the mesh'),
         interface: z
           .string()
           .regex(/^[a-z][a-z0-9-]{0,14}$/, 'expected the name of an interface, such as wg0')
@@ -110,7 +110,7 @@ export const settingsSchema = z
           .min(1280)
           .max(8920)
           .default(1420)
-          .describe('bytes of the largest packet; nodes lower it to what all paths carry'),
+          .describe('largest packet size in bytes; nodes lower it to the smallest path MTU'),
       })
       .prefault({}),
     firewall: z
@@ -145,9 +145,7 @@ export const settingsSchema = z
           .min(4)
           .max(60)
           .optional()
-          .describe(
-            'seconds that a role is held without a sign of life; never less than the timers need, which is also the default',
-          ),
+          .describe('role lease in seconds; the default and the minimum depend on timers'),
       })
       .prefault({}),
     shutdown: z

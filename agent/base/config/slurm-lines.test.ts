@@ -4,15 +4,15 @@ import { slurmLine } from './slurm-lines.ts';
 
 test('a line that the cluster depends on is refused with a reason, however it is written', () => {
   for (const [line, reason] of [
-    ['StateSaveLocation=/tmp', /^StateSaveLocation: node-agent sets it/],
-    ['slurmuser=root', /^slurmuser: node-agent sets it/],
-    ['GresTypes=fpga', /^GresTypes: node-agent sets it/],
+    ['StateSaveLocation=/tmp', /^StateSaveLocation: node-agent manages this setting/],
+    ['slurmuser=root', /^slurmuser: node-agent manages this setting/],
+    ['GresTypes=fpga', /^GresTypes: node-agent manages this setting/],
     ['KillWait=60 AuthType =auth/none', /^AuthType: /],
     ['KillWait=60 JobCompLoc+=/tmp/x', /^JobCompLoc: /],
-    ['PartitionName=ALL Nodes=ALL', /has every node already/],
-    ['NodeName=n7 CPUs=4', /tell the controller themselves/],
-    ['NodeSet=few Nodes=n[1-3]', /select them by a label/],
-    ['KillWait=60 \\', /swallow the next line/],
+    ['PartitionName=ALL Nodes=ALL', /already contains every node/],
+    ['NodeName=n7 CPUs=4', /register themselves with the controller/],
+    ['NodeSet=few Nodes=n[1-3]', /select them by label/],
+    ['KillWait=60 \\', /continue on the next line/],
     ['TopologyPlugin=topology/tree', /needs a separate file/],
   ] as const) {
     const { success, error } = slurmLine.safeParse(line);

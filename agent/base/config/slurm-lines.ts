@@ -1,8 +1,8 @@
 import * as z from 'zod';
 
-const OURS = 'node-agent sets it, and the cluster depends on it';
+const OURS = 'node-agent manages this setting';
 const NAMED =
-  'nodes come and go: select them by a label, NodeSet=few Feature=disk=ssd and PartitionName=x Nodes=few';
+  'nodes are dynamic: select them by label, NodeSet=few Feature=disk=ssd and PartitionName=x Nodes=few';
 const A_FILE = 'it needs a separate file, which nodes do not have';
 
 /** Keys of slurm.conf(5) that an operator cannot set, and why; SLURM ignores their case. */
@@ -21,19 +21,19 @@ const RESERVED: Readonly<Record<string, string>> = {
   topologyplugin: A_FILE,
   burstbuffertype: A_FILE,
   jobcontainertype: A_FILE,
-  nodename: 'nodes tell the controller themselves what they are',
+  nodename: 'nodes register themselves with the controller',
   downnodes: NAMED,
 };
 
 /** Why a line of slurm.conf cannot be an operator's; undefined when it can. Pure. */
 function objectionTo(line: string): string | undefined {
-  if (/\\\s*$/.test(line)) return 'a backslash at the end would swallow the next line';
+  if (/\\\s*$/.test(line)) return 'a trailing backslash would continue on the next line';
   // One line may hold several keys, with blanks before the sign.
   for (const [, key = '', value = ''] of line.matchAll(/([\w.]+)\s*[-+*/]?=\s*("[^"]*"|\S*)/g)) {
     const why = Object.hasOwn(RESERVED, key.toLowerCase()) ? RESERVED[key.toLowerCase()] : undefined;
     if (why !== undefined) return `${key}: ${why}`;
     if (/^partitionname$/i.test(key) && value.toLowerCase() === 'all') {
-      return 'PartitionName=all has every node already; add another one';
+      return 'PartitionName=all already contains every node; add another partition';
     }
     if (/^nodeset$/i.test(key) && /\sNodes\s*=/i.test(line)) return `NodeSet: ${NAMED}`;
   }

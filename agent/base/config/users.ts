@@ -29,7 +29,7 @@ const name = z
     ACCOUNT_NAME,
     'expected a lower-case letter, then lower-case letters, digits, - and _; at most 31 characters',
   )
-  .refine((text) => !isProgramName(text), 'expected another name: a program of the system has this one');
+  .refine((text) => !isProgramName(text), 'expected another name: this one belongs to a system account');
 
 const user = z.strictObject({
   name: name.describe('Name of the account.'),
@@ -60,7 +60,7 @@ export const usersSchema = z
     const groups = new Set(users.flatMap((one) => one.groups));
     for (const [index, one] of names.entries()) {
       const issue = (message: string) => context.addIssue({ code: 'custom', path: [index, 'name'], message });
-      if (names.indexOf(one) < index) issue('expected another name: an account above has this one');
-      if (groups.has(one)) issue('expected another name: a group has this one');
+      if (names.indexOf(one) < index) issue('expected another name: duplicate account');
+      if (groups.has(one)) issue('expected another name: this one belongs to a group');
     }
   });

@@ -27,7 +27,7 @@ const spread = {
     .string()
     .regex(/^(every|voters|[1-9]\d{0,3})$/, 'expected every, voters, or a number of nodes')
     .default('every')
-    .describe('which of the nodes that may run it do: every, voters, or so many'),
+    .describe('which eligible nodes run it: every, voters, or a number'),
 };
 
 /** Of those with one holder. */
@@ -36,7 +36,7 @@ const role = {
   apart: z
     .array(z.enum(['page', 'slurm-controller', 'slurm-accounting', 'k3s-api', 'jupyterhub']))
     .default([])
-    .describe('a node that holds one of these takes it only when no other node does'),
+    .describe('roles to keep apart from: a node that holds one of them is the last choice'),
 };
 
 const most = (highest: number, usual: number) => z.int().min(1).max(highest).default(usual);
@@ -45,8 +45,8 @@ const most = (highest: number, usual: number) => z.int().min(1).max(highest).def
 const partitions = z.record(
   z
     .string()
-    .regex(/^[a-z][a-z0-9_]{0,30}$/, 'expected a name: small letters, digits and _')
-    .refine((name) => name !== 'all', 'expected another name than all, which has every node'),
+    .regex(/^[a-z][a-z0-9_]{0,30}$/, 'expected a name: lower-case letters, digits and _')
+    .refine((name) => name !== 'all', 'expected a name other than all, which contains every node'),
   sameSchema,
 );
 
@@ -58,23 +58,23 @@ export const workloadsSchema = z.strictObject({
       ...role,
       partitions: partitions
         .default({})
-        .describe('further partitions, each of the nodes with a label: fast: disk=ssd'),
-      extra: z.array(slurmLine).max(200).default([]).describe('further lines for slurm.conf'),
+        .describe('additional partitions, each selecting nodes by label: fast: disk=ssd'),
+      extra: z.array(slurmLine).max(200).default([]).describe('additional lines for slurm.conf'),
     })
     .prefault({}),
   'slurm-accounting': z.strictObject(role).prefault({}),
   jupyterhub: z
     .strictObject({
       ...role,
-      cores: most(1024, 4).describe('processor cores that a notebook may have'),
-      memory: most(4096, 8).describe('memory that a notebook may have, in GiB'),
-      hours: most(8760, 24).describe('hours after which a notebook ends at the latest'),
-      idle: most(10_080, 120).describe('minutes without use after which a notebook ends'),
+      cores: most(1024, 4).describe('maximum CPU cores per notebook'),
+      memory: most(4096, 8).describe('maximum memory per notebook, in GiB'),
+      hours: most(8760, 24).describe('maximum run time of a notebook, in hours'),
+      idle: most(10_080, 120).describe('idle minutes after which a notebook stops'),
       images: z
         .array(z.string().regex(/^[a-z0-9][\w./:@-]{0,254}$/, 'expected the name of a container image'))
         .max(50)
         .default([])
-        .describe('container images in which a notebook may run as a pod of Kubernetes'),
+        .describe('container images in which a notebook may run as a Kubernetes pod'),
     })
     .prefault({}),
   'slurm-node': z.strictObject({ ...place }).prefault({}),
@@ -83,7 +83,7 @@ export const workloadsSchema = z.strictObject({
       ...place,
       where: whereSchema
         .default('')
-        .describe('labels of the nodes that run the servers of Kubernetes; the voters when absent'),
+        .describe('labels of the nodes that run Kubernetes servers; defaults to the voters'),
       components: z
         .array(z.enum(K3S_COMPONENTS))
         .default(['coredns', 'gateway-api-crd', 'local-storage', 'metrics-server'])

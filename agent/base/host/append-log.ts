@@ -85,7 +85,7 @@ function longFile(file: string, handle: fs.FileHandle, found: number, isNew: boo
         await folder.sync().finally(() => folder.close());
         named = true;
       }),
-    cut: (to) => onDisk('file.unwritable', `cannot shorten ${file}`, () => cut(to)),
+    cut: (to) => onDisk('file.unwritable', `cannot truncate ${file}`, () => cut(to)),
     close: () => handle.close(),
   };
 }

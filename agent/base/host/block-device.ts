@@ -44,7 +44,7 @@ export async function openBlockDevice(path: string, options: OpenOptions): Promi
 
   const aligned = (offset: number, length: number) => {
     if (offset % sector !== 0 || length % sector !== 0) {
-      throw new Error(`${length} bytes at ${offset} are no whole sectors of ${sector}`);
+      throw new Error(`${length} bytes at ${offset} are not aligned to the sector size ${sector}`);
     }
     if (offset + length > size) throw new DeviceFault('too-small', `${path}: ends at byte ${size}`);
   };
@@ -63,7 +63,7 @@ export async function openBlockDevice(path: string, options: OpenOptions): Promi
           .catch((cause: unknown) => {
             throw faultOf(path, `reading at byte ${offset + done}`, cause);
           });
-        if (bytesRead === 0) throw new DeviceFault('gone', `${path}: nothing can be read at byte ${offset}`);
+        if (bytesRead === 0) throw new DeviceFault('gone', `${path}: empty read at byte ${offset}`);
         done += bytesRead;
       }
       return memory.subarray(0, length);
@@ -80,10 +80,10 @@ export async function openBlockDevice(path: string, options: OpenOptions): Promi
           });
         // A short write is followed by another, which says why.
         if (bytesWritten === 0)
-          throw new DeviceFault('gone', `${path}: takes nothing at byte ${offset + done}`);
+          throw new DeviceFault('gone', `${path}: empty write at byte ${offset + done}`);
         done += bytesWritten - (bytesWritten % sector);
         if (bytesWritten < sector)
-          throw new DeviceFault('io', `${path}: takes no whole sector at byte ${offset + done}`);
+          throw new DeviceFault('io', `${path}: partial sector write at byte ${offset + done}`);
       }
     },
     async sync() {

@@ -81,5 +81,5 @@ export function createDialogue(argv: readonly [string, ...string[]]): Dialogue {
 const ENDED = {
   code: 'program.ended',
   exit: 'internal',
-  message: 'a program that was to answer has ended',
+  message: 'the program exited before it answered',
 } as const;

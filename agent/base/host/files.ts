@@ -97,7 +97,7 @@ export async function look(file: string): Promise<Entry | undefined> {
     };
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes(errnoOf(cause))) return undefined;
-    throw storageError('file.unreadable', `cannot look at ${file}`, cause);
+    throw storageError('file.unreadable', `cannot stat ${file}`, cause);
   }
 }
 
@@ -108,7 +108,7 @@ export function markOf(file: string): string | undefined {
     return status && markFrom(status);
   } catch (cause) {
     if (errnoOf(cause) === 'ENOTDIR') return undefined;
-    throw storageError('file.unreadable', `cannot look at ${file}`, cause);
+    throw storageError('file.unreadable', `cannot stat ${file}`, cause);
   }
 }
 
@@ -122,7 +122,7 @@ export async function freeBytes(folder: string): Promise<number> {
     const { bavail, bsize } = await fs.statfs(folder);
     return bavail * bsize;
   } catch (cause) {
-    throw storageError('file.unreadable', `cannot look at the disk of ${folder}`, cause);
+    throw storageError('file.unreadable', `cannot stat the file system of ${folder}`, cause);
   }
 }
 
@@ -179,7 +179,7 @@ export async function makeFolder(folder: string, mode: number): Promise<void> {
     await fs.mkdir(folder, { recursive: true, mode });
     await fs.chmod(folder, mode);
   } catch (cause) {
-    throw storageError('file.unwritable', `cannot make the folder ${folder}`, cause);
+    throw storageError('file.unwritable', `cannot create the folder ${folder}`, cause);
   }
 }
 
@@ -191,7 +191,7 @@ export async function needFolder(folder: string, mode: number): Promise<void> {
   try {
     await fs.mkdir(folder, { recursive: true, mode });
   } catch (cause) {
-    throw storageError('file.unwritable', `cannot make the folder ${folder}`, cause);
+    throw storageError('file.unwritable', `cannot create the folder ${folder}`, cause);
   }
 }
 

@@ -158,7 +158,7 @@ async function* lines(
   let paused = false;
   const within = (ms: number | undefined) => {
     clearTimeout(limit);
-    if (ms !== undefined) limit = setTimeout(() => exchange.fail('timeout', `nothing for ${ms} ms`), ms);
+    if (ms !== undefined) limit = setTimeout(() => exchange.fail('timeout', `no data for ${ms} ms`), ms);
   };
   const exchange = dispatch(way, path, { method: 'POST', body }, headers, {
     start: (status) => {
@@ -214,7 +214,7 @@ async function* lines(
   } finally {
     clearTimeout(limit);
     signal.removeEventListener('abort', onAbort);
-    if (!ended && failure === undefined) exchange.fail('aborted', 'the reader has left');
+    if (!ended && failure === undefined) exchange.fail('aborted', 'the reader disconnected');
   }
 }
 

@@ -95,7 +95,7 @@ export async function runOk(argv: Argv, options: RunOptions = {}): Promise<strin
   throw new AgentError({
     code: 'program.failed',
     exit: 'internal',
-    message: `${quoted(argv)} ended with ${code}`,
+    message: `${quoted(argv)} exited with ${code}`,
     evidence: tail(stderr || stdout),
   });
 }
@@ -131,7 +131,7 @@ export function notStarted(program: string, cause: Error): AgentError {
     code: missing ? 'program.missing' : 'program.start',
     exit: 'internal',
     message: missing ? `${program} is not installed` : `${program} could not be started: ${errno}`,
-    fix: missing ? `install the package that holds ${program}` : undefined,
+    fix: missing ? `install the package that provides ${program}` : undefined,
     cause,
   });
 }
@@ -140,7 +140,7 @@ export function timedOut(argv: Argv, timeoutMs: number, stderr: string): AgentEr
   return new AgentError({
     code: 'program.timeout',
     exit: 'internal',
-    message: `${quoted(argv)} had not ended after ${timeoutMs / 1000} s`,
+    message: `${quoted(argv)} timed out after ${timeoutMs / 1000} s`,
     evidence: tail(stderr) || undefined,
   });
 }

@@ -25,7 +25,7 @@ export function connect(host: string, port: number, options: TcpOptions): Promis
   return new Promise((resolve, reject) => {
     const socket = net.connect({ host, port, noDelay: true });
     const limit = setTimeout(() => {
-      const error: NodeJS.ErrnoException = new Error(`no connection to ${host}:${port} in time`);
+      const error: NodeJS.ErrnoException = new Error(`the connection to ${host}:${port} timed out`);
       error.code = 'ETIMEDOUT';
       socket.destroy(error);
     }, options.timeoutMs);

@@ -70,7 +70,7 @@ function receive(request: IncomingMessage, response: ServerResponse, handler: Ha
     if (received <= BODY_BYTES) chunks.push(chunk);
     else {
       chunks.length = 0;
-      const message = `a body may hold ${BODY_BYTES} bytes`;
+      const message = `the request body exceeds ${BODY_BYTES} bytes`;
       sendJson(response, { status: 413, body: { error: { code: 'api.too-large', message } } });
     }
   });

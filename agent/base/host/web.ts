@@ -64,7 +64,7 @@ export async function listenWeb(
       return send({ ...plain(405, 'this page is read-only\n'), headers: { allow: 'GET, HEAD' } });
     }
     const path = (request.url ?? '/').split('?')[0]?.slice(0, 200) ?? '/';
-    answer(path).then(send, () => send(plain(500, 'the page could not be made\n')));
+    answer(path).then(send, () => send(plain(500, 'cannot render the page\n')));
   });
   server.on('clientError', (_error, connection) => {
     if (connection.writable) connection.end('HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\n');

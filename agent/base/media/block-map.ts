@@ -32,7 +32,7 @@ export function faultOfMap({ size, ranges }: BlockMap): string | undefined {
     if (!/^[0-9a-f]{64}$/.test(sha256)) return `the range at byte ${offset} has no SHA-256`;
     end = offset + length;
   }
-  return end > size ? `the ranges end at byte ${end}, behind the image's ${size}` : undefined;
+  return end > size ? `the ranges end at byte ${end}, beyond the image size ${size}` : undefined;
 }
 
 /** Bytes that will be written. */

@@ -63,7 +63,7 @@ export function faultOf(path: string, act: string, cause: unknown): DeviceFault 
 const GONE = {
   kind: 'gone',
   reason: 'the device was disconnected',
-  fix: 'plug it in again, in another port if it happens again, and start over',
+  fix: 'reconnect it and retry; if it happens again, use another port',
 } as const;
 
 const REASONS: Readonly<Record<string, { kind: FaultKind; reason: string; fix?: string }>> = {
@@ -73,13 +73,13 @@ const REASONS: Readonly<Record<string, { kind: FaultKind; reason: string; fix?: 
   ENOMEDIUM: { ...GONE, reason: 'there is no medium in the drive' },
   EIO: {
     kind: 'io',
-    reason: 'input/output error: the device is failing, or was pulled out',
-    fix: 'plug it in again or use another one, and start over; see dmesg',
+    reason: 'input/output error: the device is failing or was unplugged',
+    fix: 'reconnect it or use another device, then retry; see dmesg',
   },
-  EREMOTEIO: { kind: 'io', reason: 'the device reports an error', fix: 'use another one, and start over' },
+  EREMOTEIO: { kind: 'io', reason: 'the device reports an error', fix: 'retry with another device' },
   EBUSY: {
     kind: 'busy',
-    reason: 'something else uses it',
+    reason: 'the device is busy',
     fix: 'unmount it and stop what uses it: lsblk, swapoff, vgchange -an, mdadm --stop',
   },
   EROFS: {

@@ -132,7 +132,7 @@ test('signatures, unknown data and an interrupted installation are distinguished
       signatures: ['PMBR', 'gpt', 'LVM2_member', 'linux_raid_member'],
       unknownData: true,
     }).contents,
-    ['a partition table (gpt)', 'a volume of LVM (LVM2_member)', 'a member of a RAID (linux_raid_member)'],
+    ['a partition table (gpt)', 'an LVM volume (LVM2_member)', 'a RAID member (linux_raid_member)'],
   );
   assert.deepEqual(withLook({ ...disk, contents: ['x'] }, { ...look, unfinished: true }).contents, []);
 });

@@ -194,7 +194,7 @@ const TABLES = ['gpt', 'dos', 'mac', 'sun', 'sgi', 'bsd', 'atari', 'amiga'];
 
 function signatureText(kind: string): string {
   if (TABLES.includes(kind)) return `a partition table (${kind})`;
-  if (kind === 'LVM2_member') return 'a volume of LVM (LVM2_member)';
-  if (kind.endsWith('_raid_member')) return `a member of a RAID (${kind})`;
+  if (kind === 'LVM2_member') return 'an LVM volume (LVM2_member)';
+  if (kind.endsWith('_raid_member')) return `a RAID member (${kind})`;
   return `a file system or volume (${kind})`;
 }

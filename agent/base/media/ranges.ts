@@ -112,8 +112,8 @@ export async function writeChecked(device: BlockDevice, bytes: Uint8Array, offse
 function mismatch(device: BlockDevice, offset: number, length: number): DeviceFault {
   return new DeviceFault(
     'mismatch',
-    `${device.path}: what is read back differs from what was written (in ${length} bytes at ${offset})`,
-    { fix: 'the device is defective: use another one' },
+    `${device.path}: verification failed: the data read back differs (${length} bytes at ${offset})`,
+    { fix: 'replace the device: it is defective' },
   );
 }
 

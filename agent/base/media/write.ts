@@ -45,7 +45,7 @@ export function placeOn(image: InstallImage, disk: { size: number; path: string 
       const need = offset + Math.max(length, content.map.size) + BACKUP_ROOM;
       throw new DeviceFault(
         'too-small',
-        `${disk.path} is too small: ${bytesText(disk.size)}, and ${bytesText(need)} are needed`,
+        `${disk.path} is too small: ${bytesText(disk.size)}, ${bytesText(need)} required`,
         { fix: 'use a larger disk' },
       );
     }

@@ -39,9 +39,9 @@ export async function confirm(
     throw new AgentError({
       code: 'confirm.needed',
       exit: 'usage',
-      message: 'this needs confirmation, and there is no terminal to ask on',
+      message: 'confirmation required, but there is no terminal',
       evidence: about,
-      fix: `${command} --yes`,
+      fix: `run ${command} --yes`,
     });
   }
   print('stderr', `${more === undefined ? '' : `${await more()}\n`}${about}\n`);

@@ -83,7 +83,7 @@ test('an account with the id of a local user is left out, and ends nothing of th
   const known = { accounts: ACCOUNTS, settings: { settings: DEFAULT_SETTINGS } };
   const view = { get: () => known as never, nudge: () => {} };
   const { conditions } = await controller.reconcile(view, AbortSignal.timeout(30_000));
-  assert.match(conditions?.[0]?.summary ?? '', /ben of the cluster is not on this node/);
+  assert.match(conditions?.[0]?.summary ?? '', /ben is missing on this node/);
   assert.equal(existsSync(path.join(paths.userdb, 'ben.user')), false);
 });
 

@@ -119,8 +119,8 @@ function taken(name: string): FoundCondition {
   return {
     code: 'account.reserved',
     state: 'misconfigured',
-    summary: `the account or group ${name} of the cluster is not on this node`,
-    evidence: 'the system of this node has a user or group with that name or id',
-    endedBy: `change that one, or remove the account: node-agent user remove ${name}`,
+    summary: `the cluster account or group ${name} is missing on this node`,
+    evidence: 'a local user or group has the same name or id',
+    endedBy: `change the local one, or remove the account: node-agent user remove ${name}`,
   };
 }

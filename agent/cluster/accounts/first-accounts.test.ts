@@ -79,7 +79,7 @@ test('a name that the system uses is refused, and the other accounts are created
   const { conditions } = await node(settingsOf('users: [{ name: ada }, { name: ben }]'))();
   assert.deepEqual(
     conditions?.map(({ code, evidence }) => [code, evidence]),
-    [['account.refused', 'ada is a user or group of the system']],
+    [['account.refused', 'ada is a system user or group']],
   );
   assert.deepEqual(
     (await users()).map(({ name }) => name),
@@ -90,9 +90,9 @@ test('a name that the system uses is refused, and the other accounts are created
 test('mistakes in the accounts of the settings are found before a node starts', () => {
   const wrong = [
     ['{ name: Anna }', /lower-case/],
-    ['{ name: slurm }', /a program of the system/],
-    ['{ name: anna }, { name: anna }', /an account above/],
-    ['{ name: anna, groups: [ben] }, { name: ben }', /a group has this one/],
+    ['{ name: slurm }', /belongs to a system account/],
+    ['{ name: anna }, { name: anna }', /duplicate account/],
+    ['{ name: anna, groups: [ben] }, { name: ben }', /belongs to a group/],
     ['{ name: anna, ssh_authorized_keys: [AAAA] }', /expected a public key/],
     ['{ name: anna, password: secret }', /yescrypt/],
   ] as const;

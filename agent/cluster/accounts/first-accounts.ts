@@ -46,7 +46,7 @@ export function createFirstAccounts({ etcd, systemAccounts, log }: FirstAccounts
     });
     const account = { keys, groups: [...new Set(ids)], ...(password === undefined ? {} : { password }) };
     const id = await store.addOnce(name, account);
-    if (id !== undefined) log.info('created an account of the settings', { name, id });
+    if (id !== undefined) log.info('created an account from the settings', { name, id });
   };
 
   return {
@@ -81,12 +81,12 @@ function isAccount(name: string): AgentError {
   });
 }
 
-function refused(name: string, { message, fix = 'another name' }: AgentError): FoundCondition {
+function refused(name: string, { message, fix = 'use another name' }: AgentError): FoundCondition {
   return {
     code: 'account.refused',
     state: 'misconfigured',
-    summary: `the account ${name} of the settings was not created`,
+    summary: `cannot create the account ${name} from the settings`,
     evidence: message,
-    endedBy: `${fix}; the setting users`,
+    endedBy: `${fix}; see the setting users`,
   };
 }

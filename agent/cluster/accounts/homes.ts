@@ -15,8 +15,8 @@ export function homeConditions(settings: Settings): readonly FoundCondition[] {
     {
       code: 'home.missing',
       state: 'misconfigured',
-      summary: 'the image of this node cannot mount shared home directories: accounts have their own here',
-      endedBy: 'an image with layers: {home: true}, or no setting workloads.home',
+      summary: "this node's image cannot mount shared home directories: accounts use local ones here",
+      endedBy: 'build the image with layers: {home: true}, or unset workloads.home',
     },
   ];
 }

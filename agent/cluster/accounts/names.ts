@@ -42,7 +42,7 @@ export function reserved(name: string): AgentError {
   return new AgentError({
     code: 'account.reserved',
     exit: 'usage',
-    message: `${name} is a user or group of the system`,
+    message: `${name} is a system user or group`,
     fix: 'use another name',
   });
 }
@@ -52,7 +52,7 @@ export function unknownAccount(name: string): AgentError {
     code: 'account.unknown',
     exit: 'usage',
     message: `the cluster has no account ${JSON.stringify(name.slice(0, 80))}`,
-    fix: 'node-agent user list',
+    fix: 'list the accounts: node-agent user list',
   });
 }
 
@@ -61,6 +61,6 @@ export function disabledAccount(name: string): AgentError {
     code: 'account.disabled',
     exit: 'refused',
     message: `the account ${name} is disabled`,
-    fix: `node-agent user enable ${name}`,
+    fix: `run node-agent user enable ${name}`,
   });
 }

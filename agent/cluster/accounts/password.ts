@@ -26,7 +26,7 @@ export async function hashPassword(password: string): Promise<string> {
   const argv = ['/usr/bin/perl', '-e', 'print crypt(<STDIN>, $ARGV[0])', `$y$j9T$${salt()}$`] as const;
   const hash = await programs.runOk(argv, { input: password });
   if (yescryptHash.safeParse(hash).success) return hash;
-  throw new Error('crypt(3) of this system has no yescrypt');
+  throw new Error('crypt(3) on this system does not support yescrypt');
 }
 
 /** 16 bytes in the digits of crypt(5): the last digit has two bits. */

@@ -125,8 +125,8 @@ function valueFor(name: string, record: object): string {
   throw new AgentError({
     code: 'account.too-large',
     exit: 'usage',
-    message: `${name} has too many SSH keys or groups: at most ${VALUE_LIMIT / 1024} KiB together`,
-    fix: `node-agent user show ${name}; node-agent user key remove ${name} KEY`,
+    message: `${name} has too many SSH keys or groups: at most ${VALUE_LIMIT / 1024} KiB in total`,
+    fix: `list the keys with node-agent user show ${name}, then run node-agent user key remove ${name} KEY`,
   });
 }
 
@@ -134,8 +134,8 @@ function exists(name: string): AgentError {
   return new AgentError({
     code: 'account.exists',
     exit: 'usage',
-    message: `there is already an account or group ${name}`,
-    fix: `node-agent user list; node-agent user group list`,
+    message: `the account or group ${name} already exists`,
+    fix: 'use another name; see node-agent user list and node-agent user group list',
   });
 }
 
@@ -143,7 +143,7 @@ function noIds(last: string | undefined): AgentError {
   return new AgentError({
     code: 'account.no-ids',
     exit: 'notDone',
-    message: `every id from ${ACCOUNT_IDS.first} to ${ACCOUNT_IDS.last} was used, and none is given twice`,
+    message: `no ids left: all from ${ACCOUNT_IDS.first} to ${ACCOUNT_IDS.last} were used, and ids are never reused`,
     evidence: `next id: ${last?.slice(0, 80)}`,
   });
 }
@@ -152,7 +152,7 @@ function busy(name: string): AgentError {
   return new AgentError({
     code: 'account.busy',
     exit: 'notDone',
-    message: `accounts were changed by others during each of ${ATTEMPTS} attempts to change ${name}`,
+    message: `cannot change ${name}: concurrent changes to accounts conflicted with all ${ATTEMPTS} attempts`,
     fix: 'retry',
   });
 }

@@ -27,7 +27,7 @@ export async function evict(deps: AdmissionDeps, node: string, wish: EvictWish =
       code: 'evict.self',
       exit: 'usage',
       message: 'a node cannot evict itself',
-      fix: 'node-agent leave; or run evict on another node',
+      fix: 'run node-agent leave, or run evict on another node',
     });
   }
   const value = JSON.stringify({ at: deps.now().toISOString(), by: deps.self(), name });
@@ -46,7 +46,7 @@ export async function evict(deps: AdmissionDeps, node: string, wish: EvictWish =
     (error) => expected(error, 'gossip.') ?? false,
   );
   return {
-    done: `${name === undefined ? node : `${name} (${node})`} ${succeeded ? 'is evicted' : 'was evicted before'}`,
+    done: `${name === undefined ? node : `${name} (${node})`} ${succeeded ? 'is evicted' : 'was already evicted'}`,
     note: [
       `${pruned ? '' : 'Gossip still lists it for a while. '}To let it return: node-agent readmit ${name ?? node}.`,
       ...tokenNote(responses[0]),
@@ -82,6 +82,6 @@ export async function readmit({ etcd }: AdmissionDeps, node: string): Promise<Do
     code: 'readmit.not-evicted',
     exit: 'usage',
     message: `${node} is not evicted`,
-    fix: 'node-agent members',
+    fix: 'list the nodes: node-agent members',
   });
 }

@@ -32,7 +32,7 @@ export function createEnrolServer(deps: EnrolServerDeps) {
     if (tokenId === undefined)
       return { refused: 'enrolment needs a token; a node with the cluster key joins without it' };
     if (await deps.isRotating())
-      return { refused: 'the cluster key is being changed; try again in a few minutes' };
+      return { refused: 'the cluster key is being rotated; retry in a few minutes' };
     const key = deps.clusterKey();
     if (key === undefined) return { refused: 'this node has no usable cluster key itself' };
     const taken = await deps.tokens.take(tokenId, node);

@@ -50,7 +50,7 @@ export function enrolmentController(deps: EnrolmentDeps): Controller {
       log.info('enrolled with a token', details);
       deps.events.record({
         kind: 'node.enrolled',
-        summary: `this node got the cluster key from ${target.address}, by its token`,
+        summary: `this node enrolled with a token and received the cluster key from ${target.address}`,
         details,
       });
       return true;
@@ -113,7 +113,7 @@ function waiting(
     evidence: candidates.length === 0 ? 'no member has been found yet' : describeAsked(asked),
     endedBy:
       candidates.length === 0
-        ? 'a member of the cluster on this network; or name one: node-agent join ADDRESS'
-        : 'if the token is expired or used up, put another one in its place: node-agent token create, on a member',
+        ? 'start a cluster member on this network, or run node-agent join ADDRESS'
+        : 'if the token is expired or used up, replace it: run node-agent token create on a member',
   };
 }

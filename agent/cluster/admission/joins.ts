@@ -32,7 +32,7 @@ export async function addJoin(state: string, address: string): Promise<readonly 
       code: 'join.bad-address',
       exit: 'usage',
       message: `invalid address ${JSON.stringify(address.slice(0, 100))}; expected host, host:port or [IPv6]:port`,
-      fix: 'node-agent join 192.0.2.7',
+      fix: 'pass an address, for example: node-agent join 192.0.2.7',
     });
   }
   const before = (await loadJoins(state)).filter((known) => known !== address);
@@ -54,7 +54,7 @@ export async function removeJoin(state: string, address: string): Promise<readon
       exit: 'notDone',
       message: `${JSON.stringify(address.slice(0, 100))} was not added by node-agent join`,
       evidence: before.length === 0 ? 'none was added' : `added: ${before.join(', ')}`,
-      fix: 'use one of these; remove an address of the settings from discovery.join',
+      fix: 'use one of these; to remove a configured address, edit discovery.join',
     });
   }
   return save(state, addresses);

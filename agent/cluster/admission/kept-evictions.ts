@@ -100,7 +100,7 @@ export function keptEvictionsController({ etcd, state, events, wallClock }: Kept
             const name = kept.evicted[node] ?? node;
             events.record({
               kind: 'node.evicted',
-              summary: `${name} stays evicted: the recovered cluster did not know it`,
+              summary: `${name} stays evicted: the recovered cluster had no record of the eviction`,
               node,
             });
           }

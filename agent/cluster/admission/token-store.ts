@@ -81,7 +81,7 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
         code: 'token.unknown',
         exit: 'usage',
         message: `there is no token ${id}`,
-        fix: 'node-agent token list',
+        fix: 'list the tokens: node-agent token list',
       });
     },
 
@@ -114,7 +114,7 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
         });
         if (succeeded) return { outcome: 'taken' };
       }
-      return refused('too many machines use it at once; try again');
+      return refused('too many machines are using it at once; retry');
     },
   };
 }

@@ -223,7 +223,7 @@ test('no key is given out during a key change, nor to a node that already has it
   const { tokens, rotating, join, answer } = station();
   const { token } = await tokens.create({ ttlSeconds: 60, uses: 1 });
   rotating.now = true;
-  await assert.rejects(join(token, 'a'), { evidence: /is being changed/ });
+  await assert.rejects(join(token, 'a'), { evidence: /is being rotated/ });
   rotating.now = false;
   assert.ok('refused' in (await answer(undefined, 'a')));
   await join(token, 'a');
@@ -254,7 +254,7 @@ test('an eviction is recorded once, works if gossip cannot prune, and ends by re
   };
   await assert.rejects(evict(deps, 'me'), { code: 'evict.self' });
   assert.match((await evict(deps, 'you')).note ?? '', /key rotate/);
-  assert.match((await evict(deps, 'you')).done, /before/);
+  assert.match((await evict(deps, 'you')).done, /was already evicted/);
   assert.deepEqual(etcd.keys(), ['/clusteros/v1/evicted/you']);
   await readmit(deps, 'you');
   assert.deepEqual(etcd.keys(), []);
@@ -270,7 +270,7 @@ test('evict counts the tokens that the node may have read, and revokes them on r
     (await evict(deps, 'you')).note ?? '',
     /^It may have read 2 enrolment tokens: .*token revoke/m,
   );
-  // Also on second thoughts: the node was evicted before.
+  // Also on second thoughts: the node was already evicted.
   assert.match(
     (await evict(deps, 'you', { revokeTokens: true })).note ?? '',
     /^Revoked: 2 enrolment tokens\./m,

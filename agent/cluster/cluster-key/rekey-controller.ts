@@ -73,10 +73,10 @@ export function rekeyController(deps: RekeyDeps): Controller {
     if (next.phase === 'drop') await keys.adopt(next);
     else await keys.holdNext(next);
     const details = { from: fingerprint(before.current), to: fingerprint(next.key) };
-    deps.log.info('took the new cluster key', details);
+    deps.log.info('received the new cluster key', details);
     deps.events.record({
       kind: 'key.taken',
-      summary: `this node was away while the cluster key was changed; it has the new one (${details.to}) now`,
+      summary: `this node missed a key rotation and received the new cluster key (${details.to})`,
       details,
     });
     asked.clear();
@@ -168,12 +168,12 @@ function waiting(key: Buffer, asked: ReadonlyMap<string, Asked>, voters: readonl
   const from =
     voters.length === 0
       ? ''
-      : `the same key from ${majorityOf(voters)} of ${voters.join(', ')}, the voters when this node last saw a quorum; or `;
+      : `start ${majorityOf(voters)} of ${voters.join(', ')} (the last known voters), which must send the same key; `;
   return {
     code: 'key.replaced',
     state: 'waiting',
-    summary: `waiting for the new cluster key: other nodes no longer use the one of this node (${fingerprint(key)})`,
+    summary: `waiting for the new cluster key: other nodes no longer use this node's key (${fingerprint(key)})`,
     evidence: describeAsked(asked),
-    endedBy: `${from}if an operator recovered the cluster on one of them: node-agent recover --follow NODE; or manually: write the output of node-agent key show on a member to /var/lib/clusteros/cluster.key`,
+    endedBy: `${from}run node-agent recover --follow NODE if the cluster was recovered there; or write the output of node-agent key show on a member to /var/lib/clusteros/cluster.key`,
   };
 }

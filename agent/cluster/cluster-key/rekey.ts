@@ -47,7 +47,7 @@ export async function answerRekey(
 ): Promise<RekeyAnswer> {
   if (replacedKey === undefined) throw refuse('rekey.no-key', 'it names no replaced key');
   const stored = await readRotation(etcd, { serializable: true });
-  if (stored === undefined) throw refuse('rekey.none', 'the cluster key was never changed');
+  if (stored === undefined) throw refuse('rekey.none', 'the cluster key was never rotated');
   const { id, number, phase, oldFingerprint, newFingerprint } = stored.rotation;
   if (newFingerprint === replacedKey) throw refuse('rekey.same', 'that is the current cluster key');
   if (!fingerprints().includes(newFingerprint)) {
@@ -57,7 +57,7 @@ export async function answerRekey(
   if (evicted) throw refuse('rekey.evicted', `evicted: node ${node} was removed from the cluster`);
   const sealed = await readSealed(etcd, id, node);
   if (sealed === undefined) {
-    throw refuse('rekey.unknown', `node ${node} was not registered when the key was changed`);
+    throw refuse('rekey.unknown', `node ${node} was not registered when the key was rotated`);
   }
   return { rotation: id, number, phase, oldFingerprint, newFingerprint, sealed };
 }

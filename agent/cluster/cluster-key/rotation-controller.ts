@@ -77,7 +77,7 @@ export function rotationController(deps: RotationDeps): Controller {
     const { phase, oldFingerprint, newFingerprint } = rotation;
     deps.events.record({
       kind: phase === 'done' ? 'key.rotated' : 'key.rotation',
-      summary: `the cluster key changes from ${oldFingerprint} to ${newFingerprint}: ${WORDS[phase]}`,
+      summary: `rotating the cluster key from ${oldFingerprint} to ${newFingerprint}: ${WORDS[phase]}`,
       details: { phase, from: oldFingerprint, to: newFingerprint },
     });
   }
@@ -122,7 +122,7 @@ export function rotationController(deps: RotationDeps): Controller {
         return { conditions, againMs: result.moved ? 0 : active ? ACTIVE_MS : idleMs() };
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
-        deps.log.debug('the change of the cluster key could not go on', { reason: error.message });
+        deps.log.debug('key rotation could not continue', { reason: error.message });
         const waitsFor = { nodes: [], reason: `etcd does not answer: ${error.message}` };
         const result = { rotation: undefined, moved: false, waitsFor };
         if (!active) return { againMs: idleMs() };
@@ -136,10 +136,10 @@ function stuckCondition(rotation: Rotation | undefined, names: string, reason: s
   return {
     code: 'rotation.stuck',
     state: 'waiting',
-    summary: `the change of the cluster key waits${names === '' ? '' : ` for ${names}`}`,
+    summary: `key rotation is waiting${names === '' ? '' : ` for ${names}`}`,
     evidence: `phase ${rotation?.phase ?? 'unknown'}: ${reason}`,
     endedBy:
-      'repair the named nodes (node-agent status on them), or turn them off if most voters stay on: the change does not wait for nodes that are off',
+      'repair these nodes (run node-agent status on them), or power them off if a majority of voters stays up: rotation skips nodes that are off',
   };
 }
 
@@ -152,11 +152,11 @@ function isOn(rotation: Rotation | undefined, { current, next, reached }: Cluste
 }
 
 const WORDS: Readonly<Record<Rotation['phase'], string>> = {
-  distribute: 'every node receives the new one',
-  use: 'every node has the new one and sends with it',
-  trust: 'etcd trusts both, one node at a time',
-  certify: 'etcd shows new certificates',
-  drop: 'nodes drop the old one, one by one',
+  distribute: 'distributing the new key',
+  use: 'every node has the new key and sends with it',
+  trust: 'etcd trusts both keys, one node at a time',
+  certify: 'etcd presents new certificates',
+  drop: 'nodes drop the old key, one at a time',
   done: 'done',
 };
 

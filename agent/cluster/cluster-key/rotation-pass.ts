@@ -96,8 +96,8 @@ export async function rotationPass(
 type Followed = 'moved' | 'nothing' | 'no-copy' | 'not-applied';
 
 const OWN_WAITS: Readonly<Partial<Record<Followed, string>>> = {
-  'no-copy': 'no copy of the new key: not registered, or evicted, when the change began',
-  'not-applied': 'its engines do not run with the keys of this phase yet',
+  'no-copy': 'no copy of the new key: not registered, or evicted, when the rotation started',
+  'not-applied': 'its services do not use the keys of this phase yet',
 };
 
 async function takeStep(

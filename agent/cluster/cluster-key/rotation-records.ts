@@ -181,7 +181,7 @@ function underWay(phase: Phase): AgentError {
   return new AgentError({
     code: 'rotation.under-way',
     exit: 'notDone',
-    message: `the cluster key is being changed already (phase ${phase})`,
-    fix: 'wait for it: node-agent status',
+    message: `a key rotation is already in progress (phase ${phase})`,
+    fix: 'wait for it to finish; see node-agent status',
   });
 }

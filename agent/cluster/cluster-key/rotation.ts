@@ -96,13 +96,13 @@ export function drive(rotation: Rotation, situation: DriverSituation): DriverSte
   // Those that are left behind get the key from a majority of the voters, see `rekey.ts`.
   const unseen = situation.voters.filter((id) => !situation.alive.includes(id));
   if (situation.voters.length - unseen.length < majorityOf(situation.voters))
-    return wait(unseen, 'too few voters gossip and have the new key');
+    return wait(unseen, 'too few voters are reachable and have the new key');
   const missing = situation.alive.filter((id) => !hasReached(situation.acks.get(id), rotation.id, phase));
   if (missing.length === 0) return { step: 'advance', phase: PHASES[PHASES.indexOf(phase) + 1] ?? 'done' };
   if (!ROLLING.has(phase)) return wait(missing, 'not yet acknowledged');
   const waitingVoters = situation.voters.filter((id) => missing.includes(id));
-  if (turn !== undefined && waitingVoters.includes(turn)) return wait(missing, 'restarting one by one');
-  if (situation.timersChange) return wait(missing, 'a voter restarts with other timers');
+  if (turn !== undefined && waitingVoters.includes(turn)) return wait(missing, 'restarting one at a time');
+  if (situation.timersChange) return wait(missing, 'a voter is restarting with new timers');
   // Ourselves last: the driver would change with the leader.
   const next = waitingVoters.find((id) => id !== situation.self) ?? waitingVoters[0];
   return next === undefined ? wait(missing, 'not yet acknowledged') : { step: 'turn', node: next };

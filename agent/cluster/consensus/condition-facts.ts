@@ -17,6 +17,8 @@ export interface ConditionFacts {
   readonly quorum: boolean;
   /** Monotonic ms since when there is no quorum. */
   readonly quorumLostMs?: number | undefined;
+  /** A majority of this cluster has answered since the agent started. */
+  readonly hadQuorum?: boolean | undefined;
   readonly members: readonly EtcdMember[];
   readonly alarms: readonly string[];
   readonly snapshot?: SnapshotState | undefined;

@@ -48,9 +48,9 @@ describe('what keeps the cluster from being ready', () => {
     assert.deepEqual(found, {
       code: 'consensus.waiting',
       state: 'waiting',
-      summary: 'waiting for machines: 3 of 6 seen, 4 needed',
+      summary: 'waiting for machines: 3 of 6 seen, 4 required',
       evidence: 'seen: node-a, node-b, node-c',
-      endedBy: '1 more of the 6 expected machines',
+      endedBy: 'start 1 more of the 6 expected machines',
     });
   });
 
@@ -63,10 +63,9 @@ describe('what keeps the cluster from being ready', () => {
         code: 'consensus.expect-exceeded',
         state: 'misconfigured',
         summary:
-          '4 machines have this cluster key, but consensus.expect is 3: no cluster begins, since parts of them could begin one each',
+          'refusing to bootstrap: 4 machines have this cluster key, but consensus.expect is 3, so they could split into two clusters',
         evidence: 'known: node-a, node-b, node-c, node-d',
-        endedBy:
-          'set consensus.expect to 4 or more on all of them; or, to begin on one of them: consensus.bootstrap: true there',
+        endedBy: 'set consensus.expect to 4 or more on all of them, or set consensus.bootstrap: true on one',
       },
     ]);
   });
@@ -86,12 +85,15 @@ describe('what keeps the cluster from being ready', () => {
         state: 'waiting',
         summary: 'agreeing on a new cluster: 2 of 3 machines have accepted it',
         evidence: 'founder: node-a\naccepted by: node-a, node-b',
-        endedBy: '1 more of the 5 expected machines',
+        endedBy: 'start 1 more of the 5 expected machines',
       },
     ]);
     const of = (seen: ConditionFacts['observation']) =>
       conditionsOf(facts({ ...unconfirmed, observation: seen, durable: { genesis: voted } }));
-    assert.match(of(carriedBy(['a', 'b'], 2))[0]?.endedBy ?? '', /since 2 is expected now: node-agent reset/);
+    assert.match(
+      of(carriedBy(['a', 'b'], 2))[0]?.endedBy ?? '',
+      /since consensus\.expect is now 2, run node-agent reset/,
+    );
     // It stands in a moment; until then the node is not ready.
     assert.deepEqual(
       of(carriedBy(['a', 'b', 'c', 'd'])).map(({ code }) => code),
@@ -104,12 +106,41 @@ describe('what keeps the cluster from being ready', () => {
     assert.equal(found?.summary, 'contacting the voters of the cluster');
   });
 
+  const without = (voters: string, forMs: number, more: Partial<ConditionFacts> = {}) => {
+    const quorumLostMs = facts({}).observation.nowMs - forMs;
+    const [found] = conditionsOf(
+      facts({ quorum: false, quorumLostMs, members: [...voters].map(member), ...more }),
+    );
+    assert.equal(found?.code, 'consensus.no-quorum');
+    return found;
+  };
+
   test('a lost majority names the voters that are missing', () => {
-    const [found] = conditionsOf(facts({ quorum: false, quorumLostMs: 40_000 }));
-    assert.equal(found?.summary, 'no majority of the 3 voters answers; 2 are needed');
-    assert.equal(found?.evidence, 'missing: node-d');
-    assert.match(found?.endedBy ?? '', /node-d.*node-agent recover/);
+    const found = without('ade', 6_000, { hadQuorum: true });
+    assert.equal(found.summary, 'no quorum: 1 of 3 voters reachable, 2 required');
+    assert.equal(found.evidence, 'missing: node-d, node-e');
+    assert.equal(found.endedBy, 'start node-d or node-e. If they are lost, see node-agent recover --help');
+    assert.match(without('adefg', 6_000).endedBy, /^start 2 of node-d, node-e, node-f, node-g$/);
     assert.deepEqual(conditionsOf(facts({ quorum: false, quorumLostMs: 98_000 })), []);
+  });
+
+  test('a slow first boot or restart says that etcd is starting', () => {
+    for (const voters of ['', 'a', 'abd']) {
+      const { summary, endedBy } = without(voters, 60_000);
+      assert.deepEqual([summary, endedBy], ['etcd is starting', 'no action needed'], voters);
+    }
+  });
+
+  test('a node that boots before the other voters suggests no recovery for five minutes', () => {
+    assert.equal(without('ade', 299_000).endedBy, 'start node-d or node-e');
+    for (const voters of ['', 'a', 'ade'])
+      assert.match(without(voters, 300_000).endedBy, /node-agent recover/);
+  });
+
+  test('etcd that restarts on reachable voters suggests no recovery', () => {
+    const { summary, endedBy } = without('a', 60_000, { hadQuorum: true });
+    assert.equal(summary, 'no quorum: 1 of 1 voter reachable, but etcd does not answer');
+    assert.doesNotMatch(endedBy, /recover|reset/);
   });
 
   test('both sides list two competing clusters with their nodes', () => {

@@ -4,6 +4,7 @@ import type { Observation } from '../genesis/observation.ts';
 import type { ConditionFacts } from './condition-facts.ts';
 import { database, snapshots, versions } from './data-conditions.ts';
 import { mayBegin } from './joining.ts';
+import { noQuorum } from './no-quorum.ts';
 import { held } from './old-data.ts';
 
 /** A change of leaders is shorter. */
@@ -40,9 +41,9 @@ function beginning({
     found.push({
       code: 'consensus.expect-differs',
       state: 'misconfigured',
-      summary: `nodes expect different numbers of machines: here ${observation.expect ?? 'none'}`,
+      summary: `nodes disagree on consensus.expect: this node expects ${observation.expect ?? 'none'}`,
       evidence: differing.map(({ id, expects }) => `${nameOf(id)} expects ${expects}`).join('\n'),
-      endedBy: 'give all nodes the same consensus.expect',
+      endedBy: 'set the same consensus.expect on all nodes',
     });
   }
   if (step.kind === 'wait' && step.for === 'expect') found.push(tooMany(step.known, observation, nameOf));
@@ -59,22 +60,22 @@ function beginning({
     const { seen: count, needed } = step;
     found.push(
       waiting(
-        `waiting for machines: ${count} of ${observation.expect} seen, ${needed} needed`,
-        `${needed - count} more of the ${observation.expect} expected machines`,
+        `waiting for machines: ${count} of ${observation.expect} seen, ${needed} required`,
+        `start ${needed - count} more of the ${observation.expect} expected machines`,
       ),
     );
   } else if (step.kind === 'wait' && step.for === 'join') {
     found.push(
       waiting(
-        'waiting for one of the machines to join',
-        'a machine of discovery.join that answers; or, to begin here: consensus.bootstrap: true',
+        'waiting for a machine in discovery.join',
+        'start a machine listed in discovery.join; or, to bootstrap here, set consensus.bootstrap: true',
       ),
     );
   } else if (step.kind === 'wait' && step.for === 'founder' && step.founder !== undefined) {
-    const others = `${nameOf(step.founder)} to begin the cluster`;
-    found.push(waiting(`waiting for ${others}`, `${others}; another node does after a minute without it`));
+    const others = `${nameOf(step.founder)} to bootstrap the cluster`;
+    found.push(waiting(`waiting for ${others}`, 'no action needed: another node takes over after a minute'));
   } else {
-    found.push(waiting('looking for machines before a cluster begins', 'a few more seconds'));
+    found.push(waiting('looking for other machines before bootstrapping a cluster', 'no action needed'));
   }
   return found;
 }
@@ -84,9 +85,9 @@ function tooMany(known: number, observation: Observation, nameOf: (id: string) =
   return {
     code: EXCEEDED,
     state: 'misconfigured',
-    summary: `${known} machines have this cluster key, but consensus.expect is ${observation.expect}: no cluster begins, since parts of them could begin one each`,
+    summary: `refusing to bootstrap: ${known} machines have this cluster key, but consensus.expect is ${observation.expect}, so they could split into two clusters`,
     evidence: `known: ${names.join(', ')}`,
-    endedBy: `set consensus.expect to ${known} or more on all of them; or, to begin on one of them: consensus.bootstrap: true there`,
+    endedBy: `set consensus.expect to ${known} or more on all of them, or set consensus.bootstrap: true on one`,
   };
 }
 
@@ -96,8 +97,8 @@ function agreement({ durable, observation, nameOf }: ConditionFacts): FoundCondi
   if (genesis === undefined || mayBegin(durable)) return [];
   const carriers = [...new Set([...carriersOf(genesis, observation), observation.self])];
   const needed = neededFor(genesis);
-  if (carriers.length >= needed) return [joiningCondition(ASKED, 'a few seconds')];
-  const more = `${needed - carriers.length} more of the ${genesis.expect} expected machines`;
+  if (carriers.length >= needed) return [joiningCondition(ASKED, 'no action needed')];
+  const more = `start ${needed - carriers.length} more of the ${genesis.expect} expected machines`;
   return [
     {
       code: 'consensus.agreeing',
@@ -107,7 +108,7 @@ function agreement({ durable, observation, nameOf }: ConditionFacts): FoundCondi
       endedBy:
         genesis.expect === observation.expect
           ? more
-          : `${more}; since ${observation.expect ?? 'no number'} is expected now: node-agent reset --yes on those that have accepted it`,
+          : `${more}; or, since consensus.expect is now ${observation.expect ?? 'unset'}, run node-agent reset --yes on those that accepted it`,
     },
   ];
 }
@@ -135,7 +136,7 @@ function rivals({
         state: 'waiting',
         summary: 'found another cluster with this key',
         evidence,
-        endedBy: 'one of them gives way within 30 seconds; if both hold data, you must choose one',
+        endedBy: 'no action needed yet: one cluster yields within 30 seconds, unless both hold data',
       },
     ];
   }
@@ -147,8 +148,8 @@ function rivals({
       evidence,
       endedBy:
         heirs.length === 0
-          ? 'choose the cluster to give up, and on each of its nodes: node-agent reset --yes'
-          : `choose the cluster to give up: to keep this one, node-agent reset --yes on each node of the cluster recovered on ${founders}; to give up this one, node-agent recover --follow ${founders} on each of its nodes`,
+          ? 'choose the cluster to discard, and run node-agent reset --yes on each of its nodes'
+          : `choose a cluster: to keep this one, run node-agent reset --yes on each node of the cluster recovered on ${founders}; to discard this one, run node-agent recover --follow ${founders} on each of its nodes`,
     },
   ];
 }
@@ -161,7 +162,7 @@ function ordered({ durable, nameOf }: ConditionFacts): FoundCondition[] {
       code: 'consensus.following',
       state: 'waiting',
       summary: `waiting for the cluster recovered on ${founder}, which this node will follow`,
-      endedBy: `${founder} on this network, or node-agent join ADDRESS`,
+      endedBy: `start ${founder} on this network, or run node-agent join ADDRESS`,
     },
   ];
 }
@@ -176,7 +177,7 @@ function engine({ unit, peerPort, clientPort, joining: { kind } }: ConditionFact
         state: 'failed',
         summary: `etcd cannot start: port ${peerPort} or ${clientPort} is in use`,
         evidence: unit.lastLines.filter((line) => line.includes('already in use')).at(-1),
-        endedBy: `stop what listens there (ss -ltnp 'sport = :${peerPort} or sport = :${clientPort}')`,
+        endedBy: `stop the program that uses it (ss -ltnp 'sport = :${peerPort} or sport = :${clientPort}')`,
       },
     ];
   }
@@ -196,54 +197,33 @@ function engine({ unit, peerPort, clientPort, joining: { kind } }: ConditionFact
     {
       code: 'consensus.etcd-failed',
       state: 'failed',
-      summary: `etcd ended with ${unit.exit?.signal ?? `exit code ${unit.exit?.code ?? 'unknown'}`}`,
+      summary: `etcd exited with ${unit.exit?.signal ?? `code ${unit.exit?.code ?? 'unknown'}`}`,
       evidence: unit.lastLines.slice(-3).join('\n') || undefined,
-      endedBy: 'restarted automatically; see journalctl -u clusteros-etcd',
+      endedBy: 'see journalctl -u clusteros-etcd; etcd restarts automatically',
     },
   ];
 }
 
 function quorum(facts: ConditionFacts): FoundCondition[] {
-  const { durable, observation, members, quorumLostMs, nameOf } = facts;
+  const { durable, observation, members, quorumLostMs } = facts;
   if (!mayBegin(durable) || facts.quorum || quorumLostMs === undefined) return [];
   if (!facts.meshReady) return [];
   const voters = members.filter(({ learner }) => !learner).map(({ name }) => name);
   if (observation.nowMs - quorumLostMs < BLINK_MS) {
-    return voters.length > 0 ? [] : [joiningCondition(ASKED, 'a few seconds')];
+    return voters.length > 0 ? [] : [joiningCondition(ASKED, 'no action needed')];
   }
-  const missing = voters.filter((id) => id !== observation.self && !observation.present.includes(id));
-  const needed = Math.floor(voters.length / 2) + 1;
-  const known = voters.length > 0;
-  const copy = members.some(({ learner, name }) => learner && name === observation.self);
-  const names = missing.map(nameOf);
-  const more = needed - (voters.length - missing.length);
-  return [
-    {
-      code: 'consensus.no-quorum',
-      state: 'waiting',
-      summary: known
-        ? `no majority of the ${voters.length} voters answers; ${needed} are needed`
-        : 'no voter of the cluster answers',
-      evidence: names.length > 0 ? `missing: ${names.join(', ')}` : undefined,
-      endedBy: `${
-        more > 1
-          ? `the return of ${more} of ${names.join(', ')}`
-          : names.length > 0
-            ? `the return of ${names.join(' or ')}`
-            : 'voters that answer'
-      }; if they are lost permanently${
-        copy
-          ? ', this node has a copy of their data: sudo node-agent recover --force-new-cluster'
-          : ': node-agent recover --help'
-      }`,
-    },
-  ];
+  return [noQuorum(facts, voters, observation.nowMs - quorumLostMs)];
 }
 
 function joining({ joining: step, durable, meshReady, quorum }: ConditionFacts): FoundCondition[] {
   if (durable.genesis === undefined) return [];
   if (!meshReady)
-    return [joiningCondition('waiting for the mesh, which connects this node to the cluster', 'the mesh')];
+    return [
+      joiningCondition(
+        'waiting for the mesh, which connects this node to the cluster',
+        'no action needed; if this persists, see journalctl -u node-agent',
+      ),
+    ];
   if (step.kind === 'hold') return [held(step.past)];
   if (step.kind === 'report-lost') {
     return [
@@ -251,12 +231,12 @@ function joining({ joining: step, durable, meshReady, quorum }: ConditionFacts):
         code: 'consensus.removed',
         state: 'waiting',
         summary: 'this voter has lost its data; its old membership must be removed first',
-        endedBy: 'the leader removes it within seconds, then adds this node again',
+        endedBy: 'no action needed: the leader removes it within seconds, then adds this node again',
       },
     ];
   }
   if (step.kind === 'start' && quorum)
-    return [joiningCondition('etcd is starting as a member', 'a few seconds')];
+    return [joiningCondition('etcd is starting as a member', 'no action needed')];
   return [];
 }
 

@@ -41,8 +41,8 @@ test('three nodes with real etcd become voters, replace one without data, and le
     victim.log.some((line) => line.includes('FAILED'))
       ? Promise.reject(new Error(victim.log.at(-1)))
       : // Twice when they grew, once more now: what the nodes see of it comes a moment later.
-        nodes.flatMap(({ log }) => log.filter((line) => line.includes('made a learner a voter'))).length ===
-          3 &&
+        nodes.flatMap(({ log }) => log.filter((line) => line.includes('promoted a learner to voter')))
+          .length === 3 &&
         nodes.every(
           (node) => place(node) === 'voter' && votersOf(node).length === 3 && node.consensus?.quorum,
         ),

@@ -123,7 +123,7 @@ export function createConsensus(deps: LifeDeps): ConsensusPart {
     async follow(founder) {
       const { keeper } = living();
       await keeper.change((durable) => ({ ...durable, follow: founder }));
-      log.warning('ordered to follow a recovered cluster', { founder });
+      log.warning('told to follow a recovered cluster', { founder });
       nudge();
     },
     trustDisk: () => turns.order(() => trustDisk(living().keeper, past)),
@@ -147,5 +147,5 @@ function recoveryOf({ identity, keeper, member, inputs }: Life, { paths, log }: 
 }
 
 function notYet(code: string, message: string, told: string): AgentError {
-  return new AgentError({ code, exit: 'notDone', message, fix: `node-agent status shows ${told}` });
+  return new AgentError({ code, exit: 'notDone', message, fix: `run node-agent status to see ${told}` });
 }

@@ -9,17 +9,17 @@ export function database({ alarms }: ConditionFacts): FoundCondition[] {
     found.push({
       code: 'consensus.disk-full',
       state: 'failed',
-      summary: "etcd's database has reached its limit; nothing can be written",
-      endedBy: 'it is compacted automatically; if that is not enough, delete unused keys (etcdctl del)',
+      summary: 'the etcd database is full: writes are refused',
+      endedBy: 'wait for the automatic compaction; if that is not enough, delete unused keys (etcdctl del)',
     });
   }
   if (alarms.includes('CORRUPT')) {
     found.push({
       code: 'consensus.corrupt',
       state: 'failed',
-      summary: "the data of etcd's members differs",
+      summary: 'etcd members have inconsistent data',
       endedBy:
-        'on the member with wrong data: node-agent leave, then join; or node-agent recover --from-snapshot',
+        'run node-agent leave, then join, on the member with bad data; or run node-agent recover --from-snapshot',
     });
   }
   return found;
@@ -32,9 +32,9 @@ export function snapshots({ snapshot }: ConditionFacts): FoundCondition[] {
     {
       code: 'consensus.snapshot-failed',
       state: 'failed',
-      summary: `the hourly snapshot of the cluster's data could not be taken; ${newest ?? 'this node has none'}`,
+      summary: `the hourly etcd snapshot failed; ${newest ?? 'this node has none'}`,
       evidence: snapshot.failed,
-      endedBy: 'retried every minute; now: sudo node-agent snapshot save FILE',
+      endedBy: 'run sudo node-agent snapshot save FILE, or wait: the agent retries every minute',
     },
   ];
 }
@@ -47,7 +47,7 @@ export function versions({ versions: known, nameOf }: ConditionFacts): FoundCond
     {
       code: 'consensus.versions-differ',
       state: 'misconfigured',
-      summary: `nodes have different releases of etcd: ${[...series].sort().join(', ')}`,
+      summary: `nodes run different etcd releases: ${[...series].sort().join(', ')}`,
       evidence: [...known].map(([id, version]) => `${nameOf(id)}: ${version}`).join('\n'),
       endedBy: 'install the same image on all nodes; until then, only nodes with one of these releases vote',
     },

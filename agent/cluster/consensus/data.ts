@@ -46,7 +46,7 @@ export async function freeName(state: string): Promise<string> {
 async function forgetOldest(state: string, log: Pick<Log, 'warning'>): Promise<void> {
   for (const name of (await asides(state)).filter((one) => one.endsWith(COPIED)).slice(0, -KEPT)) {
     const folder = path.join(state, name);
-    log.warning("removing an old copy of etcd's data that the cluster has too", { folder });
+    log.warning('removing an old copy of etcd data that the cluster also has', { folder });
     await folders.removeTree(folder);
   }
 }

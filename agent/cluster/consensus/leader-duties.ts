@@ -30,7 +30,7 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
       log.info('added a learner', { node: step.node.id, address: step.node.peerUrl });
     } else if (step.kind === 'promote') {
       await client.promoteMember(step.member.id);
-      say('made a learner a voter', step.member);
+      say('promoted a learner to voter', step.member);
     } else if (step.kind === 'remove') {
       await client.removeMember(step.member.id);
       say('removed a member', step.member, step.why);
@@ -38,7 +38,7 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
       if (facts.lost.has(id)) await client.delete(wishKey('lost', id));
     } else if (step.kind === 'yield') {
       await client.moveLeader(local, step.to.id);
-      say('handed the leadership over', step.to, step.why);
+      say('transferred leadership', step.to, step.why);
     }
     if (step.kind === 'add' || step.kind === 'remove' || step.kind === 'yield')
       memory = { ...memory, lastChangeMs: facts.nowMs };
@@ -48,7 +48,7 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
   function refused(error: unknown): MembershipStep {
     if (!(error instanceof EtcdError)) throw error;
     if (lastRefusal !== error.message)
-      log.info('etcd refused a change of members', { reason: error.message });
+      log.info('etcd refused a membership change', { reason: error.message });
     lastRefusal = error.message;
     return { kind: 'wait', for: error.message };
   }

@@ -41,8 +41,8 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
       throw new AgentError({
         code: 'leave.not-begun',
         exit: 'notDone',
-        message: 'the cluster has not begun: the expected machines have not agreed on it yet',
-        fix: 'node-agent status shows what they wait for; to leave anyway: node-agent reset --yes',
+        message: 'cannot leave: the expected machines have not formed the cluster yet',
+        fix: 'see node-agent status; to leave anyway, run node-agent reset --yes',
       });
     }
     const members = await outlast(() => member.client.members(), quorumMs).catch((cause: unknown) => {
@@ -50,7 +50,7 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
       throw new AgentError({
         code: 'leave.no-quorum',
         exit: 'notDone',
-        message: 'no majority of the voters answers, and this node cannot leave without one',
+        message: 'cannot leave: the cluster has no quorum',
         fix: 'bring the voters back; to leave without them: node-agent reset --yes',
         cause,
       });
@@ -72,8 +72,8 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
         throw new AgentError({
           code: 'leave.timeout',
           exit: 'notDone',
-          message: `the leader has not removed this voter within ${limitMs / 1000} s`,
-          fix: 'node-agent status on the leader shows why; retry, or: node-agent reset --yes',
+          message: `the leader did not remove this voter within ${limitMs / 1000} s`,
+          fix: 'see node-agent status on the leader, then retry; or run node-agent reset --yes',
         });
       }
     }
@@ -84,5 +84,5 @@ export async function leaveCluster(deps: LeaveDeps): Promise<string> {
     await setAside(state);
   });
   log.info('left the cluster', { tookMs: Math.round(clock.monotonicMs() - began) });
-  return 'this node has left its cluster; its data was put aside';
+  return 'this node has left its cluster; its data was moved aside';
 }

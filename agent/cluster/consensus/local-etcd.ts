@@ -116,7 +116,7 @@ async function installedRelease(): Promise<EtcdRelease> {
     exit: 'internal',
     message: `${ETCD} is not supported: this agent needs etcd 3.4 or later`,
     evidence: (printed.stdout || printed.stderr).split('\n', 1)[0],
-    fix: 'install the etcd-server of this system: apt-get install --reinstall etcd-server',
+    fix: "install the distribution's etcd: apt-get install --reinstall etcd-server",
   });
 }
 

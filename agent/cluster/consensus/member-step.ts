@@ -31,6 +31,8 @@ export interface MemberState {
   readonly absentSinceMs?: number | undefined;
   /** Since when no majority answers. */
   readonly quorumLostMs?: number | undefined;
+  /** A majority of this cluster has answered since the agent started. */
+  readonly hadQuorum?: boolean | undefined;
   /** The cluster has our {@link Greeting}. */
   readonly greeted: boolean;
   readonly alarms: readonly string[];
@@ -86,6 +88,7 @@ const UNKNOWN = {
   greeted: false,
   absentSinceMs: undefined,
   quorumLostMs: undefined,
+  hadQuorum: false,
   alarms: [],
 };
 
@@ -157,7 +160,7 @@ function afterLook(before: MemberState, inputs: ReadyInputs, { durable, look }: 
   }
   const absent = ownMember(members, self, peerUrlHere(inputs)) === undefined;
   const absentSinceMs = absent ? (before.absentSinceMs ?? nowMs) : undefined;
-  return { ...state, quorumLostMs: undefined, absentSinceMs };
+  return { ...state, quorumLostMs: undefined, hadQuorum: true, absentSinceMs };
 }
 
 function carryOn(

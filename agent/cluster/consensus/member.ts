@@ -62,6 +62,8 @@ export interface MemberView {
   readonly membership?: MembershipStep | undefined;
   /** Monotonic ms since when no majority answers. */
   readonly quorumLostMs?: number | undefined;
+  /** A majority of this cluster has answered since the agent started. */
+  readonly hadQuorum?: boolean | undefined;
 }
 
 interface MemberDeps {
@@ -159,19 +161,19 @@ export function createMember({ paths, units, log, keeper, mayRestart, past }: Me
   /** The cluster changed under us; the next pass looks again. */
   function refused(error: unknown): MembershipStep {
     expected(error, 'etcd.');
-    log.debug('maintenance of the cluster failed', { reason: String(error) });
+    log.debug('cluster maintenance failed', { reason: String(error) });
     return { kind: 'wait', for: 'the cluster to answer' };
   }
 }
 
 function viewOf(
-  { look, alarms, quorumLostMs, timers }: MemberState,
+  { look, alarms, quorumLostMs, hadQuorum, timers }: MemberState,
   unit: UnitState,
   joining: JoiningStep,
   membership?: MembershipStep,
 ): MemberView {
   const servesWith = unit.state === 'running' ? timers : undefined;
-  return { unit, joining, look, alarms, timers: servesWith, membership, quorumLostMs };
+  return { unit, joining, look, alarms, timers: servesWith, membership, quorumLostMs, hadQuorum };
 }
 
 interface Executor extends Pick<MemberDeps, 'keeper' | 'log' | 'paths'> {
@@ -188,7 +190,7 @@ async function carryOut(
   if (action.kind === 'set-aside') {
     await etcd.stop();
     const to = await setAside(paths.state, keeper.now().staleData ? undefined : log);
-    if (to !== undefined) log.warning("put etcd's data aside", { why: action.why, to });
+    if (to !== undefined) log.warning('moved etcd data aside', { why: action.why, to });
     await keeper.change((durable) => ({ ...durable, staleData: undefined }));
   } else if (action.kind === 'start') {
     await etcd.start({ ...wish, members: action.members, state: action.state }, nowMs);

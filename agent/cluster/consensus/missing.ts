@@ -7,7 +7,7 @@ export function renameMissing(error: unknown): never {
     code: 'consensus.missing',
     exit: 'internal',
     message: 'etcd is not installed: this node cannot vote',
-    fix: 'apt-get install etcd-server',
+    fix: 'run apt-get install etcd-server',
     cause: error,
   });
 }

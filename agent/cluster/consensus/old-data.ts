@@ -32,7 +32,7 @@ export async function trustDisk(keeper: Keeper, past: OwnPast | undefined): Prom
       code: 'recover.not-old',
       exit: 'notDone',
       message: 'nothing prevents etcd from starting with the data on this disk',
-      fix: 'node-agent status shows what this node waits for',
+      fix: 'run node-agent status to see what this node is waiting for',
     });
   }
   await believe(keeper, past);
@@ -50,9 +50,9 @@ export function held(past: Exclude<PastState, 'current'>): FoundCondition {
       code: 'consensus.old-data',
       state: 'failed',
       summary:
-        'etcd does not start: the data on this disk is older than what other nodes know of this one (a restored backup or a cloned disk)',
+        "refusing to start etcd: this disk's data is older than peers remember (a restored backup or a cloned disk)",
       endedBy:
-        'to join again as a new node: sudo node-agent reset --yes; if no other node has the data: sudo node-agent recover --trust-disk',
+        'run sudo node-agent reset --yes to rejoin as a new node; if no other node has the data, run sudo node-agent recover --trust-disk',
     };
   }
   if (past === 'moved') {
@@ -60,15 +60,15 @@ export function held(past: Exclude<PastState, 'current'>): FoundCondition {
       code: 'consensus.other-machine',
       state: 'waiting',
       summary:
-        'etcd does not start: this disk was used in another machine, and no other node has answered whether it is a copy',
+        'refusing to start etcd: this disk was used in another machine, and no peer has confirmed that it is not a clone',
       endedBy:
-        'another node that answers; if this is the only machine with this data: sudo node-agent recover --trust-disk',
+        'start another node; if only this machine has the data, run sudo node-agent recover --trust-disk',
     };
   }
   return {
     code: 'consensus.joining',
     state: 'waiting',
-    summary: 'asking other nodes whether the data on this disk is the newest',
-    endedBy: 'an answer, or ten seconds without one',
+    summary: "checking with peers that this disk's data is current",
+    endedBy: 'no action needed: this takes at most 10 seconds',
   };
 }

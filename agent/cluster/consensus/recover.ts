@@ -5,6 +5,7 @@ import { AgentError, expected } from '../../base/errors.ts';
 import { clock, files, folders, programs } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
+import { count } from '../../base/plural.ts';
 import type { Genesis } from '../../base/records/card.ts';
 import { PREFIX } from '../../base/records/keys.ts';
 import type { Identity } from '../../node/identity/identity.ts';
@@ -71,7 +72,7 @@ export async function recoverFromSnapshot(
       message: snapshot
         ? `there is no snapshot ${snapshot}`
         : `there is no snapshot in ${snapshotFolder(paths.state)}`,
-      fix: 'voters take one each hour: find one on another voter, and pass its file',
+      fix: 'pass a snapshot file from another voter; voters take one every hour',
     });
   }
   const genesis = nextGenesis(deps);
@@ -85,8 +86,8 @@ export async function recoverFromSnapshot(
       await folders.moveDurable(restored, dataFolder(paths.state));
       await etcd.start(aloneAs(deps, genesis), clock.monotonicMs());
       if (!(await leadsAlone(local, deps))) {
-        const message = `etcd does not start with the data of ${snapshot}`;
-        throw await notStarted(deps, 'recover.start', message, 'take another snapshot');
+        const message = `etcd failed to start with the data of ${snapshot}`;
+        throw await notStarted(deps, 'recover.start', message, 'use another snapshot');
       }
       const notes = [lostSince(before, await local.range('\0', { keysOnly: true })), ...(await after(local))];
       await settle(deps, genesis);
@@ -121,7 +122,7 @@ async function notStarted({ etcd }: RecoverDeps, code: string, message: string, 
     exit: 'notDone',
     message,
     evidence: lastLines.slice(-3).join('\n'),
-    fix: `the data is unchanged; ${fix}`,
+    fix: `${fix}; the data is unchanged`,
   });
 }
 
@@ -156,7 +157,7 @@ async function restore(
       exit: 'notDone',
       message: `etcdctl cannot restore ${snapshot}`,
       evidence: stderr.trim().split('\n').slice(-3).join('\n'),
-      fix: 'take an older snapshot, or one of another voter',
+      fix: 'use an older snapshot, or one from another voter',
     });
   }
   return restored;
@@ -186,7 +187,7 @@ export function lostSince(
   const shown = others.slice(0, MOST_SHOWN).map((key) => JSON.stringify(key.slice(0, 80)));
   const more = others.length > shown.length ? `, and ${others.length - shown.length} more` : '';
   return [
-    `Lost: ${writes} writes after the snapshot (revisions ${BigInt(revision) + 1n} to ${before.revision} of this node; other voters may have had more).`,
+    `Lost: ${count(Number(writes), 'write')} after the snapshot (revisions ${BigInt(revision) + 1n} to ${before.revision} of this node; other voters may have had more).`,
     `Keys that changed since: ${own} of Cluster-OS${shown.length === 0 ? '' : `, ${shown.join(', ')}${more}`}.`,
   ].join('\n');
 }
@@ -229,7 +230,7 @@ export async function forceNewCluster(deps: RecoverDeps, after = NOTHING_MORE): 
       }
       await etcd.start(aloneAs(deps, genesis), clock.monotonicMs(), !isCopy);
       if (!(await leadsAlone(local, deps))) {
-        const message = 'etcd did not come up with --force-new-cluster';
+        const message = 'etcd failed to start with --force-new-cluster';
         throw await notStarted(deps, 'recover.force', message, 'try node-agent recover --from-snapshot');
       }
       const notes = ['Lost: what only other voters had; it cannot be counted here.', ...(await after(local))];

@@ -54,7 +54,7 @@ export function createSnapshotKeeper(
       code: 'snapshot.no-voter',
       exit: 'notDone',
       message: 'no known voter can provide a snapshot',
-      fix: 'node-agent status says what this node waits for',
+      fix: 'run node-agent status to see what this node is waiting for',
     });
     for (const index of voters.keys()) {
       closed.signal.throwIfAborted();
@@ -82,7 +82,7 @@ export function createSnapshotKeeper(
       dueMs &&= Math.min(dueMs, lookedMs + RETRY_MS);
       if (failures >= TOLD_AFTER) seen = { ...seen, failed: reason };
       const severity = failures === TOLD_AFTER ? 'warning' : 'info';
-      if (!closed.signal.aborted) log[severity]('no snapshot could be taken', { reason, failures });
+      if (!closed.signal.aborted) log[severity]('cannot take a snapshot', { reason, failures });
       throw error;
     }
   }

@@ -57,9 +57,9 @@ export function refuseWhereItLives({ own, others }: Survey): void {
   throw new AgentError({
     code: 'recover.quorum-elsewhere',
     exit: 'notDone',
-    message: 'the cluster has a quorum: only this node is cut off from it, and nothing is lost',
+    message: 'refusing to recover: the cluster still has a quorum, and only this node is cut off',
     evidence: living.map(({ name }) => `${name} reaches a majority of the voters`).join('\n'),
-    fix: 'repair the network between this node and the voters: node-agent status',
+    fix: 'repair the network between this node and the voters; see node-agent status',
   });
 }
 

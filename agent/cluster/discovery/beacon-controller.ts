@@ -127,7 +127,7 @@ function unresolved(failures: readonly string[]): FoundCondition[] {
     {
       code: 'discovery.unresolved',
       state: 'waiting',
-      summary: 'waiting for DNS: no machine to join could be resolved',
+      summary: 'waiting for DNS: cannot resolve any machine to join',
       evidence: failures.join('\n'),
       endedBy: 'correct discovery.join or discovery.dns, or repair the name server (resolvectl query NAME)',
     },
@@ -142,7 +142,7 @@ function mute(links: number, joins: readonly Join[], speakers: Speakers): FoundC
     {
       code: 'discovery.multicast',
       state: 'waiting',
-      summary: 'cannot announce this node: neither multicast nor broadcast can be sent',
+      summary: 'cannot announce this node: multicast and broadcast both failed',
       evidence: silent.map(({ link, reason }) => `${link}: ${reason}`).join('\n'),
       endedBy:
         'allow outgoing UDP 5353 and discovery.port in the firewall, or list machines in discovery.join',

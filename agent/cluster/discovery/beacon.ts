@@ -76,11 +76,11 @@ export function refusedBeacon({ fingerprint, proof }: RefusedKey, id: string, in
 export function decodeBeacon(bytes: Buffer, keys: readonly BeaconKey[]): Heard {
   if (bytes.length < FIXED + MAC_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) return undefined;
   if (bytes[4] !== VERSION) {
-    return refused('version', `its beacon has version ${bytes[4]}, ours is ${VERSION}`);
+    return refused('version', `its beacon has version ${bytes[4]}, expected ${VERSION}`);
   }
   const length = bytes[53] ?? 0;
   if (bytes.length > MOST_BYTES || length > MOST_GENESIS || bytes.length !== FIXED + length + MAC_BYTES) {
-    return refused('malformed', 'its beacon has a wrong length');
+    return refused('malformed', 'its beacon has an invalid length');
   }
   const mark = bytes.subarray(49, 53).toString('hex');
   const key = keys.find((one) => one.fingerprint === mark);
@@ -93,7 +93,7 @@ export function decodeBeacon(bytes: Buffer, keys: readonly BeaconKey[]): Heard {
   const peerPort = bytes.readUInt16BE(45);
   const gossipPort = bytes.readUInt16BE(47);
   if (peerPort === 0 || gossipPort === 0 || !/^[0-9a-zA-Z-]*$/.test(genesis)) {
-    return refused('malformed', 'its beacon holds an impossible value');
+    return refused('malformed', 'its beacon holds an invalid value');
   }
   return {
     beacon: {

@@ -34,7 +34,7 @@ export function createCaller({ exchange, ended, log, now, random }: CallerDeps):
     try {
       result = await exchange(target);
     } catch (error) {
-      log.error('asking for a card failed', { reason: String(error) });
+      log.error('card request failed', { reason: String(error) });
     }
     running.delete(key);
     attempts.set(key, afterCall(attempts.get(key), result, now(), random(), target.hash));

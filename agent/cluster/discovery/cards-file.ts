@@ -25,7 +25,7 @@ export async function loadCards(stateFolder: string, log: Log): Promise<readonly
     if (!(error instanceof AgentError || error instanceof SyntaxError || error instanceof z.ZodError)) {
       throw error;
     }
-    log.warning('the cards of the last run could not be read', { reason: error.message.slice(0, 200) });
+    log.warning('cannot read the saved cards', { reason: error.message.slice(0, 200) });
     return [];
   }
 }

@@ -60,7 +60,7 @@ export function createCards(deps: CardsDeps): Cards {
     if (refused) {
       // A newer agent passes on what it can read: that is no fault, and the last card that we could read stays.
       if (from !== 'disk' && from !== 'registry' && refused.code !== 'newer') {
-        deps.refusals.record(from, refused.code, `it passed on a card that was refused: ${refused.reason}`);
+        deps.refusals.record(from, refused.code, `it relayed a card that was refused: ${refused.reason}`);
       }
       return;
     }
@@ -129,7 +129,7 @@ export function createCards(deps: CardsDeps): Cards {
         if (key === undefined) return;
         await saver
           .save(table, key, true)
-          .catch((error) => log.warning('the cards were not saved', { reason: String(error) }));
+          .catch((error) => log.warning('cannot save the cards', { reason: String(error) }));
       },
     },
   };

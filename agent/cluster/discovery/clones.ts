@@ -155,6 +155,6 @@ function duplicateAt(address: string): FoundCondition {
     summary: `the machine at ${address} has the same identity: one is a clone of the other's disk`,
     evidence: 'that machine has been a member for longer, so this one stays out of the cluster',
     endedBy:
-      'to make this a new node: sudo node-agent reset --yes (here); or switch off the other machine for 10 minutes',
+      'run sudo node-agent reset --yes here to make this a new node, or power off the other machine for 10 minutes',
   };
 }

@@ -28,7 +28,7 @@ test('a node with an invalid key text holds no key, and says what is wrong and w
   const [condition] = conditionsOf(facts, [], [], 0);
   assert.equal(condition?.code, 'key.unusable');
   assert.equal(condition.state, 'misconfigured');
-  assert.match(condition.summary, /^CLUSTER_AUTH_KEY does not hold a cluster key/);
+  assert.match(condition.summary, /^CLUSTER_AUTH_KEY is not a valid cluster key/);
   assert.match(condition.evidence ?? '', /it is not base64; expected base64 of 32 bytes/);
   assert.match(condition.endedBy, /openssl rand -base64 32/);
   assert.ok(!JSON.stringify(condition).includes(TEXT));

@@ -31,7 +31,7 @@ export function invalidKeyController(): Controller {
             identity: `key:${fingerprint}`,
             key: proof,
             body: () => {
-              throw new Error('nothing is said under a key that is none');
+              throw new Error('cannot send a request with an invalid key');
             },
             answerBytes: 0,
             timeoutMs: TIMEOUT_MS,

@@ -85,7 +85,7 @@ function noLink(found: readonly Interface[]) {
     code: 'link.none',
     state: 'waiting' as const,
     summary: 'waiting for a network: no interface has an address that others can reach',
-    evidence: seen.length > 0 ? `only ${seen.join(', ')}, which reach no LAN` : undefined,
-    endedBy: 'plug in the network cable; if it is plugged in, look at: ip address; networkctl status',
+    evidence: seen.length > 0 ? `found only ${seen.join(', ')}, without a LAN address` : undefined,
+    endedBy: 'plug in the network cable; if it is plugged in, check ip address and networkctl status',
   };
 }

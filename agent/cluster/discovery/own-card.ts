@@ -200,7 +200,7 @@ function plain(value: unknown): unknown {
 async function readLast(file: string, log: Log): Promise<Card | undefined> {
   // The next sequence is then learned from the others.
   const unread = (reason: string) =>
-    log.warning('our last card could not be read; a new one is made', { reason });
+    log.warning("cannot read this node's last card; creating a new one", { reason });
   try {
     const found = await files.readLimited(file, CARD_BYTES + 1);
     if (found === undefined) return undefined;

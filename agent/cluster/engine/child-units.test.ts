@@ -87,7 +87,7 @@ test('a missing program is reported with its package', async (t) => {
   for (const program of ['/usr/bin/no-such-etcd', '/proc/version'] as const) {
     await assert.rejects(units.start({ ...SLEEPER, name: 'etcd', argv: [program] }), {
       code: 'unit.missing-program',
-      fix: 'apt-get install etcd-server',
+      fix: 'run apt-get install etcd-server',
     });
   }
 });

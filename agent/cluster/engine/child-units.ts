@@ -134,7 +134,7 @@ export function requireProgram({ name, argv: [program] }: UnitSpec): void {
     code: 'unit.missing-program',
     exit: 'internal',
     message: `${program} is not installed`,
-    fix: `apt-get install ${PACKAGES[name] ?? path.basename(program)}`,
+    fix: `run apt-get install ${PACKAGES[name] ?? path.basename(program)}`,
   });
 }
 
@@ -161,7 +161,7 @@ async function terminate(name: UnitName, record: Record, timeoutMs: number): Pro
       code: 'unit.stop',
       exit: 'internal',
       message: `${name} (pid ${record.pid}) does not exit`,
-      fix: 'look for a disk that does not respond: dmesg',
+      fix: 'check for a hung disk: dmesg',
     });
   }
 }

@@ -203,7 +203,7 @@ async function limited(
   const last = Promise.withResolvers<never>();
   const onStop = () => {
     limit.abort(stop.reason);
-    if (stop.reason !== AGAIN) clock.after(LAST_MS, () => last.reject(new Error(`${name} has not ended`)));
+    if (stop.reason !== AGAIN) clock.after(LAST_MS, () => last.reject(new Error(`${name} did not stop`)));
   };
   stop.addEventListener('abort', onStop, { once: true });
   let tooLong: Error | undefined;
@@ -212,7 +212,9 @@ async function limited(
     limit.abort(tooLong);
     late(tooLong);
     cancel = clock.after(abortedMs, () =>
-      giveUp(`${name} was aborted after ${timeoutMs / 1000} s and has not ended ${abortedMs / 1000} s later`),
+      giveUp(
+        `${name} was aborted after ${timeoutMs / 1000} s and is still running ${abortedMs / 1000} s later`,
+      ),
     );
   });
   try {
@@ -233,7 +235,7 @@ function failureOf(name: string, error: unknown): FoundCondition {
     code: `${name}.failed`,
     state: 'failed',
     summary: `${name} failed: ${error instanceof Error ? error.message : String(error)}`,
-    endedBy: 'retried automatically; see journalctl -u node-agent',
+    endedBy: 'see journalctl -u node-agent; the agent retries automatically',
   };
 }
 

@@ -66,7 +66,7 @@ test('a pass that ignores its abort ends the process, with its name in the log',
     },
   ]);
   await eventually(() => gaveUp.length === 1);
-  assert.deepEqual(gaveUp, ['hung was aborted after 0.02 s and has not ended 0.03 s later']);
+  assert.deepEqual(gaveUp, ['hung was aborted after 0.02 s and is still running 0.03 s later']);
   assert.equal(passes, 1);
   end();
 });

@@ -57,7 +57,7 @@ export function systemdUnits(run: string): Units {
           exit: 'internal',
           message: `systemd did not start ${unitOf(spec.name)}`,
           evidence: stderr.trim().slice(-500),
-          fix: `journalctl -u ${unitOf(spec.name)}`,
+          fix: `see journalctl -u ${unitOf(spec.name)}`,
         });
       }
       const { InvocationID = '' } = await show(spec.name);

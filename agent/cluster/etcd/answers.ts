@@ -1,3 +1,4 @@
+import { count } from '../../base/plural.ts';
 import type {
   EtcdAlarm,
   EtcdMember,
@@ -80,7 +81,7 @@ export function txnOf(
   const responses = list(answer, 'responses');
   const asked = succeeded ? branches.success : branches.failure;
   if (responses.length !== asked.length) {
-    throw new BadAnswer(`${responses.length} results for ${asked.length} operations`);
+    throw new BadAnswer(`${count(responses.length, 'result')} for ${count(asked.length, 'operation')}`);
   }
   return {
     succeeded,

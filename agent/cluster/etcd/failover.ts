@@ -101,6 +101,6 @@ function certain(error: EtcdError): EtcdError {
 function nowhere(): EtcdError {
   return new EtcdError({
     code: 'etcd.unreachable',
-    message: 'no machine with etcd is known yet',
+    message: 'no etcd endpoint is known yet',
   });
 }

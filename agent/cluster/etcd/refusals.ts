@@ -99,14 +99,11 @@ const KNOWN: readonly (readonly [RegExp, EtcdProblem])[] = [
     {
       code: 'etcd.quota',
       message: 'etcd’s database is full',
-      fix: 'delete what is not needed, compact, defragment and disarm the alarm',
+      fix: 'delete unused keys, then compact, defragment and disarm the alarm with etcdctl',
     },
   ],
   // "raft proposal dropped": no member has seen the proposal.
-  [
-    /no leader|proposal dropped/,
-    { code: 'etcd.no-leader', message: 'etcd has no leader now', elsewhere: 'any' },
-  ],
+  [/no leader|proposal dropped/, { code: 'etcd.no-leader', message: 'etcd has no leader', elsewhere: 'any' }],
   [
     /leader changed|server stopped/,
     {
@@ -129,7 +126,7 @@ const KNOWN: readonly (readonly [RegExp, EtcdProblem])[] = [
     /unhealthy cluster|not enough started members/,
     {
       code: 'etcd.unhealthy-cluster',
-      message: 'etcd does not change its members while some are not healthy',
+      message: 'etcd refuses membership changes while a member is unhealthy',
     },
   ],
   [

@@ -52,7 +52,7 @@ const COMMANDS: Record<string, (etcd: PatientClient, plain: PatientClient) => Pr
     await evict(admission(plain), 'other');
     await tokens(plain).create(TOKEN);
     const { done, note } = await evict(admission(etcd), 'other', { revokeTokens: true });
-    assert.equal(done, 'other was evicted before');
+    assert.equal(done, 'other was already evicted');
     assert.match(note ?? '', /Revoked: 1 enrolment token\./);
   },
   async readmit(etcd, plain) {

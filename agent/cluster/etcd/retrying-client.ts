@@ -89,7 +89,7 @@ function inDoubt(cause: unknown): never {
     code: cause.code,
     message: `${cause.message}; the change may have been applied`,
     evidence: cause.evidence,
-    fix: 'when node-agent status shows a quorum again, repeat the command',
+    fix: 'repeat the command when node-agent status shows a quorum',
     outcomeUnknown: true,
     cause,
   });

@@ -173,7 +173,7 @@ function asEtcdError(cause: unknown, endpoint: string): unknown {
 }
 
 function closedError(): EtcdError {
-  return new EtcdError({ code: 'etcd.unreachable', message: 'the client of etcd has been closed' });
+  return new EtcdError({ code: 'etcd.unreachable', message: 'the etcd client is closed' });
 }
 
 function noCertificate(endpoint: string): EtcdError {
@@ -187,7 +187,7 @@ function noCertificate(endpoint: string): EtcdError {
 function unusable(endpoint: string, cause: unknown): EtcdError {
   return new EtcdError({
     code: 'etcd.permission',
-    message: 'the certificate files or the endpoint of etcd are not usable',
+    message: 'invalid etcd certificate files or endpoint',
     evidence: `${endpoint}: ${(cause as Error).message}`,
     cause,
     elsewhere: 'any',

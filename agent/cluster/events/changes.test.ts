@@ -56,10 +56,10 @@ test('changes of leader, quorum, voters and genesis are events', () => {
     consensus: { ...consensus, quorum: false, leader: a, voters: [a, c, d] },
   };
   assert.deepEqual(told(next), [
-    'quorum.lost: the quorum is lost, or cannot be reached from here',
-    'leader.changed: alpha leads',
-    'voter.added: delta votes',
-    'voter.removed: beta no longer votes',
+    'quorum.lost: the quorum is lost, or unreachable from this node',
+    'leader.changed: alpha is the leader',
+    'voter.added: delta is a voter',
+    'voter.removed: beta is no longer a voter',
   ]);
   assert.equal(changesBetween(BEFORE, next)[1]?.details?.before, b);
   const { genesis: _genesis, ...young } = consensus;
@@ -126,5 +126,7 @@ test('conditions, addresses and refusals are events, each reported once', () => 
   ]);
   const more = { ...after, refusals: [refusal('10.0.0.9', 20), ...(BEFORE.refusals ?? [])] };
   assert.deepEqual(told(more, after), [], 'the same peer again is no news');
-  assert.deepEqual(told({ ...after, conditions: [] }, after), ['condition.ended: over: port 7946 is taken']);
+  assert.deepEqual(told({ ...after, conditions: [] }, after), [
+    'condition.ended: resolved: port 7946 is taken',
+  ]);
 });

@@ -68,7 +68,7 @@ function addressChanges(before: Observed, after: Observed): Happening[] {
   }
   const [old, now] = [before.mesh?.address, after.mesh?.address];
   if (old !== undefined && now !== undefined && old !== now) {
-    found.push({ kind: 'mesh.address', summary: `our mesh address changed from ${old} to ${now}` });
+    found.push({ kind: 'mesh.address', summary: `this node's mesh address changed from ${old} to ${now}` });
   }
   return found;
 }
@@ -85,20 +85,20 @@ function consensusChanges(before: Observed, after: Observed, nameOf: NameOf): Ha
     found.push(
       now.quorum
         ? { kind: 'quorum.regained', summary: 'the cluster has a quorum' }
-        : { kind: 'quorum.lost', summary: 'the quorum is lost, or cannot be reached from here' },
+        : { kind: 'quorum.lost', summary: 'the quorum is lost, or unreachable from this node' },
     );
   }
   if (now.leader !== undefined && now.leader !== old.leader) {
-    const summary = `${nameOf(now.leader)} leads`;
+    const summary = `${nameOf(now.leader)} is the leader`;
     found.push({ kind: 'leader.changed', summary, node: now.leader, details: { before: old.leader } });
   }
   const added = now.voters.filter((id) => !old.voters.includes(id));
   // An empty list means that etcd could not be asked, not that there are no voters.
   const removed = now.voters.length === 0 ? [] : old.voters.filter((id) => !now.voters.includes(id));
   for (const id of old.voters.length === 0 ? [] : added)
-    found.push({ kind: 'voter.added', summary: `${nameOf(id)} votes`, node: id });
+    found.push({ kind: 'voter.added', summary: `${nameOf(id)} is a voter`, node: id });
   for (const id of removed)
-    found.push({ kind: 'voter.removed', summary: `${nameOf(id)} no longer votes`, node: id });
+    found.push({ kind: 'voter.removed', summary: `${nameOf(id)} is no longer a voter`, node: id });
   return found;
 }
 
@@ -146,7 +146,7 @@ function conditionChanges(
       .filter(({ code }) => !isIn(now, code))
       .map(({ code, summary }) => ({
         kind: 'condition.ended',
-        summary: `over: ${summary}`,
+        summary: `resolved: ${summary}`,
         details: { code },
       })),
   ];

@@ -194,7 +194,7 @@ async function count({ keeper, log }: FoundingDeps, now: Observation): Promise<v
   const known = crowdOf(keeper.now(), now);
   if (confirmed || known === undefined || known === crowd) return;
   await keeper.change((durable) => ({ ...durable, crowd: known }));
-  log.warning('more machines than expected: no cluster begins', { known, expect: now.expect });
+  log.warning('refusing to bootstrap: more machines than expected', { known, expect: now.expect });
 }
 
 async function confirm({ keeper, log }: FoundingDeps, now: Observation): Promise<void> {
@@ -210,7 +210,7 @@ async function decline({ keeper, log }: FoundingDeps, own: OwnCluster, now: Obse
     if (durable.genesis?.uuid !== own.durable.genesis?.uuid) return undefined;
     return { ...durable, notFollowed: [...(durable.notFollowed ?? []), ...heirs].slice(-MOST_DECLINED) };
   });
-  log.warning('not following a cluster that was recovered from ours: ours has a quorum', {
+  log.warning('not following a cluster recovered from this one, which still has a quorum', {
     heirs: heirs.join(', '),
   });
 }

@@ -66,7 +66,7 @@ function reasonToLeave(
   const theirs = isConfirmed(other.genesis, other.carriers);
   if (isHeirOf(genesis, other)) {
     const { follow, notFollowed = [] } = own.durable;
-    if (follow === other.genesis.founder) return 'an operator ordered it';
+    if (follow === other.genesis.founder) return 'an operator requested it';
     // Also one that was recovered again: what it began from was declined.
     if (declined(other, notFollowed)) return undefined;
     const lost = own.quorumLostMs !== undefined && observation.nowMs - own.quorumLostMs >= FOLLOW_MS;

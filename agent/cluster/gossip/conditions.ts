@@ -11,7 +11,7 @@ export function missing(error: AgentError): FoundCondition {
     code: 'gossip.missing',
     state: 'failed',
     summary: `Serf cannot run: ${error.message}`,
-    endedBy: 'apt-get install serf',
+    endedBy: 'run apt-get install serf',
   };
 }
 
@@ -31,13 +31,13 @@ export function portBusy(which: 'port' | 'rpc', port: number, evidence?: string)
 
 function crashing(unit: UnitState, failures: number, pauseMs: number): FoundCondition {
   const { code, signal } = unit.exit ?? {};
-  const how = code !== undefined ? `with code ${code}` : signal !== undefined ? `by ${signal}` : '';
+  const how = code !== undefined ? `with code ${code}` : signal !== undefined ? `on ${signal}` : '';
   return {
     code: 'gossip.crashing',
     state: 'failed',
-    summary: `Serf has ended ${how}`.trimEnd() + (failures > 1 ? `, ${failures} times so far` : ''),
+    summary: `Serf exited ${how}`.trimEnd() + (failures > 1 ? `, ${failures} times so far` : ''),
     evidence: unit.lastLines.slice(-8).join('\n') || undefined,
-    endedBy: `restarted within ${Math.max(1, Math.round(pauseMs / 1000))} s; see journalctl -u clusteros-serf`,
+    endedBy: `see journalctl -u clusteros-serf; Serf restarts within ${Math.max(1, Math.round(pauseMs / 1000))} s`,
   };
 }
 
@@ -59,8 +59,8 @@ export function deaf(silentMs: number, patienceMs: number): FoundCondition {
   return {
     code: 'gossip.deaf',
     state: 'failed',
-    summary: `Serf runs, but has not answered for ${Math.round(silentMs / 1000)} s`,
-    endedBy: `restarted automatically after ${patienceMs / 1000} s`,
+    summary: `Serf is running, but has not answered for ${Math.round(silentMs / 1000)} s`,
+    endedBy: `no action needed: Serf is restarted after ${patienceMs / 1000} s`,
   };
 }
 
@@ -70,13 +70,13 @@ export function noAddress(claimed: Readonly<Record<string, string>>): FoundCondi
     ? {
         code: 'gossip.no-address',
         state: 'waiting',
-        summary: 'waiting for an address on a LAN',
+        summary: 'waiting for a LAN address',
         endedBy: 'connect a network cable, or check why DHCP does not answer (ip address; networkctl)',
       }
     : {
         code: 'gossip.address-conflict',
         state: 'waiting',
-        summary: 'waiting for a LAN address that no other node has',
+        summary: 'waiting for a unique LAN address',
         evidence: claims.join('\n'),
         endedBy: 'connect the nodes to a network on which each has its own address',
       };

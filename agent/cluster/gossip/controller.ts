@@ -166,6 +166,6 @@ function stillAlive(id: string): AgentError {
   return new AgentError({
     code: 'gossip.alive',
     exit: 'refused',
-    message: `${id} still gossips; it is forgotten when it falls silent`,
+    message: `${id} is still gossiping; it is forgotten once it stops`,
   });
 }

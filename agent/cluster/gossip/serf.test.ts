@@ -103,7 +103,7 @@ test('a slow start of Serf does not count as silence', async (t) => {
     () => seen(a),
   );
   assert.deepEqual(
-    a.log.filter((line) => /restarting serf|has not answered/.test(line)),
+    a.log.filter((line) => /restarting serf|has not answered|did not answer/.test(line)),
     [],
   );
 });

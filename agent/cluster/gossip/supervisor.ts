@@ -62,7 +62,7 @@ export function createSupervisor(serf: SerfProcess, session: Session, log: Log):
     if (!hasEnded) return unit;
     restart = failed(restart, nowMs);
     session.reset();
-    log.warning('serf has ended', { code: unit.exit?.code, signal: unit.exit?.signal });
+    log.warning('serf exited', { code: unit.exit?.code, signal: unit.exit?.signal });
     if (unit.lastLines.some((line) => /snapshot/i.test(line))) await serf.forgetSnapshot();
     return unit;
   }

@@ -56,7 +56,7 @@ export function parseClaim(text: string, file: string): Claim {
     throw damaged(file, 'the file is not JSON', cause);
   }
   const parsed = schema.safeParse(value);
-  if (!parsed.success) throw damaged(file, parsed.error.issues[0]?.message ?? 'unknown form', parsed.error);
+  if (!parsed.success) throw damaged(file, parsed.error.issues[0]?.message ?? 'unknown format', parsed.error);
   const { version: _, ...claim } = parsed.data;
   return claim;
 }
@@ -65,9 +65,9 @@ function damaged(file: string, evidence: string, cause: unknown): AgentError {
   return new AgentError({
     code: 'mesh.claim',
     exit: 'storage',
-    message: `${file} does not say which mesh address this node has`,
+    message: `${file} does not contain a valid mesh address`,
     evidence,
-    fix: `rewritten once the cluster's registry has confirmed the address; or: rm ${file}`,
+    fix: `wait until the registry confirms the address and the file is rewritten, or run rm ${file}`,
     cause,
   });
 }

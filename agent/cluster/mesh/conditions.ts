@@ -18,7 +18,7 @@ export function rangeConflict(
     return {
       code: 'mesh.range-conflict',
       state: 'misconfigured',
-      summary: `the address ${inside.address} of ${name} lies in the mesh's range ${text}`,
+      summary: `the address ${inside.address} of ${name} is inside the mesh range ${text}`,
       endedBy: 'set mesh.range to a private range that no LAN uses, the same on all nodes',
     };
   }
@@ -29,7 +29,7 @@ export function rangeFull(text: string): FoundCondition {
   return {
     code: 'mesh.range-full',
     state: 'misconfigured',
-    summary: `every address that this node tried in the mesh's range ${text} belongs to another node`,
+    summary: `no free address in the mesh range ${text}: all that this node tried are taken`,
     endedBy: 'set mesh.range to a larger range, the same on all nodes',
   };
 }
@@ -48,7 +48,7 @@ export function unreachablePeers(
       code: 'mesh.unreachable',
       state: 'waiting',
       summary: `waiting for ${peers.length === 1 ? 'a node' : `${peers.length} nodes`} to answer in the mesh: ${[...shown, ...more].join(', ')}`,
-      evidence: 'gossip reaches them, WireGuard has had no handshake for more than 30 s',
+      evidence: 'reachable by gossip, but no WireGuard handshake for more than 30 s',
       endedBy: `allow UDP port ${ports.join(', ')} between these machines (firewalls, switches); both must also have each other's card`,
     },
   ];

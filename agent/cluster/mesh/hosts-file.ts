@@ -43,7 +43,7 @@ export function namesController(hosts: string, services: readonly Service[] = []
         const condition = {
           code: 'names.unwritable',
           state: 'failed' as const,
-          summary: `cannot publish the names of the nodes: ${error.message}`,
+          summary: `cannot publish the node names: ${error.message}`,
           endedBy: error.fix ?? `make ${hosts} writable for the agent`,
         };
         return { conditions: [condition], againMs: 10_000 };

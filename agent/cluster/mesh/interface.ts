@@ -104,7 +104,7 @@ export async function apply(lines: readonly string[]): Promise<void> {
   const { code, stderr } = await ip(['-force', '-batch', '-'], { input: `${lines.join('\n')}\n` });
   const failures = failuresIn(stderr);
   if (code !== 0 && (failures !== '' || stderr === '')) {
-    throw interfaceError('the interface of the mesh could not be set up', failures || `exit code ${code}`);
+    throw interfaceError('cannot set up the mesh interface', failures || `exit code ${code}`);
   }
 }
 
@@ -135,7 +135,7 @@ export function missing(program: string, debianPackage: string, cause?: unknown)
     code: 'mesh.missing',
     exit: 'internal',
     message: `${program} is not installed, and the mesh needs it`,
-    fix: `apt-get install ${debianPackage}`,
+    fix: `run apt-get install ${debianPackage}`,
     cause,
   });
 }

@@ -99,7 +99,7 @@ function firewallCondition(error: AgentError): FoundCondition {
       code: 'firewall.missing',
       state: 'failed',
       summary: 'nft is not installed: every port of this node is open to the LAN',
-      endedBy: 'apt-get install nftables, or set firewall.enabled to false',
+      endedBy: 'run apt-get install nftables, or set firewall.enabled to false',
     };
   }
   return conditionOf(error);

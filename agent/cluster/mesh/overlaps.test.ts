@@ -17,7 +17,7 @@ const said = (links: readonly Link[], table = '') =>
 
 test('a LAN that contains a range is reported although the address is outside of it', () => {
   assert.deepEqual(said([lan('10.40.0.10', 13)]), [
-    "the network 10.40.0.10/13 of bond0 overlaps the mesh's range 10.42.0.0/16",
+    'the network 10.40.0.10/13 of bond0 overlaps the mesh range 10.42.0.0/16',
   ]);
   assert.match(said([lan('10.44.3.1', 24)]).join(), /Kubernetes' pods/);
   assert.deepEqual(said([lan('10.40.0.10', 15)]), []);
@@ -25,7 +25,7 @@ test('a LAN that contains a range is reported although the address is outside of
 
 test("a route into a range is reported, but not the cluster's own or a default route", () => {
   assert.deepEqual(said([], route('eno1', '00072A0A', '00FFFFFF')), [
-    "the route 10.42.7.0/24 of eno1 overlaps the mesh's range 10.42.0.0/16",
+    'the route 10.42.7.0/24 of eno1 overlaps the mesh range 10.42.0.0/16',
   ]);
   const own = [
     route('wg0', '00002A0A', '0000FFFF'),

@@ -27,7 +27,7 @@ export function rangeOverlap(
     const found = overlapped(network, ranges);
     if (found === undefined) continue;
     const summary = `the ${what} ${network} of ${name} overlaps ${found.name} ${found.range}`;
-    const evidence = 'this node cannot reach hosts of the LAN with addresses in that range';
+    const evidence = 'this node cannot reach LAN hosts in that range';
     return [{ code: 'mesh.range-overlap', state: 'misconfigured', summary, evidence, endedBy: found.fix }];
   }
   return [];

@@ -84,7 +84,7 @@ export function blackHoles(
       code: 'mesh.mtu',
       state: 'waiting',
       summary: `packets of ${LEAST} bytes do not reach ${stuck.map(({ id, endpoint }) => `${nameOf(id)} at ${endpoint}`).join(', ')}`,
-      evidence: `small packets pass through the mesh, packets of ${LEAST} bytes are lost on the way`,
+      evidence: `small packets pass through the mesh, but packets of ${LEAST} bytes are dropped`,
       endedBy: `allow packets of ${LEAST + 80} bytes between these machines: raise the MTU of the network, tunnel or vSwitch`,
     },
   ];

@@ -13,7 +13,7 @@ export interface Range extends Network {
 export function parseRange(text: string): Range {
   const network = parseNetwork(text);
   if (network === undefined || network.prefix < 8 || network.prefix > 24) {
-    throw new RangeError(`${text} is no IPv4 range between /8 and /24`);
+    throw new RangeError(`${text} is not an IPv4 range between /8 and /24`);
   }
   return { ...network, size: sizeOf(network.prefix) };
 }

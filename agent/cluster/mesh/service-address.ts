@@ -46,7 +46,7 @@ export function createAddressHolder(name: string): AddressHolder {
       const end = Math.floor((untilMs - KERNEL_LATE_MS) / 10);
       const [code, ...said] = await shell.ask(`${address} ${name} ${end}`);
       if (code === '0') return;
-      throw interfaceError(`the interface ${name} could not be given ${address}`, said.join('\n'));
+      throw interfaceError(`cannot assign ${address} to the interface ${name}`, said.join('\n'));
     },
     end: shell.end,
   };

@@ -150,7 +150,7 @@ async function existing(name: string, units: Units, signal?: AbortSignal): Promi
   const now = await look(name, signal);
   if (now === undefined) return undefined;
   const driver = driverOf(now);
-  if (driver === undefined) throw taken(name, `it is of the kind ${now.kind ?? 'physical'}`);
+  if (driver === undefined) throw taken(name, `its type is ${now.kind ?? 'physical'}`);
   if (driver === 'wireguard-go') {
     const { code, stderr } = await wg(['show', name, 'public-key'], { signal });
     if (code !== 0) {
@@ -167,7 +167,7 @@ function refusedConfig(port: number, stderr: string): AgentError {
     return new AgentError({
       code: 'mesh.port-busy',
       exit: 'internal',
-      message: `another program has UDP port ${port}, which the mesh needs`,
+      message: `another program uses UDP port ${port}, which the mesh needs`,
       evidence: stderr.trim(),
       fix: `stop it (ss -ulpn 'sport = :${port}' names it), or set mesh.port`,
     });

@@ -65,7 +65,7 @@ export function planClaims(
       state: 'waiting',
       summary: `the mesh address ${address} belongs to another node`,
       evidence: `it was claimed by ${registry.addresses[address]}`,
-      endedBy: 'this node changes its address automatically',
+      endedBy: 'no action needed: this node picks another address',
     });
   }
 
@@ -79,13 +79,13 @@ export function planClaims(
       state: 'waiting',
       summary: `waiting for the name ${name}: it belongs to a node that does not answer`,
       evidence: `the name belongs to ${holder}; expected if that was this machine before its disk was wiped`,
-      endedBy: `automatic, a minute after the other node was last seen; to take it now: node-agent evict ${holder}`,
+      endedBy: `no action needed: the name is released a minute after that node was last seen; to take it now, run node-agent evict ${holder}`,
     });
   } else if (holder !== id) {
     conditions.push({
       code: 'registry.name-taken',
       state: 'misconfigured',
-      summary: `another node is called ${name}`,
+      summary: `another node is named ${name}`,
       evidence: `the name belongs to ${holder}`,
       endedBy: `give this node another name in /etc/clusteros/node.yaml, or evict ${holder}`,
     });
@@ -97,9 +97,9 @@ export function planClaims(
     conditions.push({
       code: 'registry.newer-card',
       state: 'failed',
-      summary: 'the cluster has a newer card of this node than the node itself',
+      summary: 'the registry has a newer card for this node than the node itself',
       evidence: `card ${newest} in the registry, card ${sequence} here`,
-      endedBy: 'if this disk was copied or put back from a backup: node-agent reset --yes; else wait',
+      endedBy: 'wait; only if this disk was cloned or restored from a backup, run node-agent reset --yes',
     });
   } else if (stored === undefined || !sameCard(stored.signed, signed) || !sameLabels(stored.labels, labels)) {
     actions.push(register(id, signed, labels, stored?.registeredAt ?? now.toISOString()));

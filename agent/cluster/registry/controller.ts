@@ -122,9 +122,9 @@ async function write(
     return {
       code: 'registry.not-written',
       state: 'waiting',
-      summary: `this node could not be registered: ${error.message}`,
+      summary: `cannot register this node: ${error.message}`,
       evidence: error.evidence,
-      endedBy: 'retried automatically once etcd answers',
+      endedBy: 'no action needed: the agent retries when etcd answers',
     };
   }
 }

@@ -64,7 +64,7 @@ export function createTime({ paths, isHalted, chrony = SYSTEM_CHRONY }: TimeDeps
       applied = text;
       return [];
     }
-    const summary = 'chrony did not start, so nothing corrects the clock of this machine';
+    const summary = "chrony did not start: this machine's clock is not synchronized";
     return [
       { code: 'clock.no-chrony', state: 'waiting', summary, evidence, endedBy: 'see journalctl -u chrony' },
     ];

@@ -186,6 +186,6 @@ function whyOf({ voters, reports, nameOf }: AgreementFacts, step: StepName): str
   );
   if (step === 'fast' || first === undefined) return 'all voters are fast enough';
   const report = reports.get(first.id);
-  const said = report?.fixed ? 'its settings say so' : (report?.why ?? 'it has not said what it needs');
+  const said = report?.fixed ? 'set in its settings' : (report?.why ?? 'it has not reported its timing yet');
   return `${nameOf(first.id)}: ${said}`;
 }

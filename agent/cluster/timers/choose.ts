@@ -56,7 +56,7 @@ export function wordsFor({ diskMs, schedulingMs, networkMs = 0 }: Lateness): str
   const parts = [
     { ms: diskMs, words: (ms: string) => `the disk takes ${ms} to sync` },
     { ms: schedulingMs, words: (ms: string) => `programs wake up ${ms} late` },
-    { ms: networkMs, words: (ms: string) => `answers of other nodes take ${ms}` },
+    { ms: networkMs, words: (ms: string) => `peers take ${ms} to answer` },
   ];
   const [most] = parts.sort((a, b) => b.ms - a.ms);
   return most === undefined ? '' : most.words(`${Math.round(most.ms)} ms`);

@@ -82,8 +82,8 @@ export function conditionsFrom(aheadMs: readonly number[], nowMs: number): Found
       summary: `this machine's clock is ${most > 0 ? 'behind' : 'ahead of'} the cluster's; SLURM jobs can fail here until they agree`,
       evidence: `${timeAt(nowMs)} here, ${timeAt(nowMs + most)} there`,
       endedBy:
-        'chrony corrects it within minutes; if not, see sudo chronyc sources. In a container or on an adopted machine, ' +
-        'give the host and the cluster the same time server (setting time.servers)',
+        'wait a few minutes for chrony, then see sudo chronyc sources. In a container or on an adopted ' +
+        'machine, give the host and the cluster the same time server (setting time.servers)',
     },
   ];
 }

@@ -67,7 +67,7 @@ export function createTimers({ client, paths, log }: TimersDeps): Controller {
       need = nextNeed(need, lateness && lateOf(lateness), nowMs);
       lostSinceMs = consensus?.genesis === undefined || quorum ? undefined : (lostSinceMs ?? nowMs);
       const { agreed, turn } = view.get('registry')?.timers ?? {};
-      const why = lateness === undefined ? 'not enough was measured yet' : wordsFor(lateness);
+      const why = lateness === undefined ? 'not enough measurements yet' : wordsFor(lateness);
       const next = timersOf({
         ...{ self, settings, agreed, turn, lateness, place, runsEtcd },
         need: fixed ?? need.step,

@@ -33,7 +33,7 @@ export function createRemembered(folder: string, log: Log): Remembered {
       // What this node chose alone is no agreement.
       last = { step: source === 'cluster' ? step : (last?.step ?? step), etcd };
       await files.writeDurable(file, `${JSON.stringify(last)}\n`, 0o600).catch((error: unknown) => {
-        log.warning('the timers could not be remembered', { reason: String(error) });
+        log.warning('cannot save the timers', { reason: String(error) });
       });
     },
   };

@@ -82,9 +82,9 @@ function stepFor(it: Situation): Pick<Timers, 'step' | 'source' | 'why'> {
   if (known === undefined) return { step: it.need, source: 'own', why: it.needWhy };
   const lost = it.lostForMs !== undefined && it.lostForMs >= ALONE_MS;
   if (lost && compareSteps(it.need, known) > 0) {
-    return { step: it.need, source: 'own', why: `there is no quorum to agree with; ${it.needWhy}` };
+    return { step: it.need, source: 'own', why: `no quorum to agree on timers; ${it.needWhy}` };
   }
-  return { step: known, source: 'cluster', why: it.agreed?.why ?? 'as it was before the agent started' };
+  return { step: known, source: 'cluster', why: it.agreed?.why ?? "unchanged since the agent's last run" };
 }
 
 /** A voter's etcd changes in its turn only, or when there is no majority that could be lost. */

@@ -69,7 +69,7 @@ export function parseIdentity(bytes: Uint8Array, facts: FileFacts): Identity {
     throw new AgentError({
       code: 'identity.mismatch',
       exit: 'refused',
-      message: `${facts.path} contradicts itself: id, publicKey and privateKey do not belong together`,
+      message: `${facts.path} is inconsistent: id, publicKey and privateKey do not match`,
       fix: REMEDY(facts.path),
     });
   }
@@ -82,10 +82,10 @@ export function refuseLooseFile(facts: FileFacts, family: 'identity' | 'key'): v
     throw new AgentError({
       code: `${family}.owner`,
       exit: 'refused',
-      message: `${facts.path} belongs to user ${facts.uid}, but we are user ${facts.ownUid}`,
+      message: `${facts.path} belongs to user ${facts.uid}, but the agent runs as user ${facts.ownUid}`,
       fix:
         facts.ownUid === 0
-          ? `chown root:root ${facts.path}`
+          ? `run chown root:root ${facts.path}`
           : `run it as the owner (sudo), or: chown ${facts.ownUid} ${facts.path}`,
     });
   }
@@ -94,7 +94,7 @@ export function refuseLooseFile(facts: FileFacts, family: 'identity' | 'key'): v
       code: `${family}.mode`,
       exit: 'refused',
       message: `${facts.path} has mode ${facts.mode.toString(8).padStart(4, '0')}: users other than its owner can access the secret in it`,
-      fix: `chmod 600 ${facts.path}; if others can log in here, treat the secret as known to them`,
+      fix: `run chmod 600 ${facts.path}; if others can log in here, treat the secret as compromised`,
     });
   }
 }

@@ -32,6 +32,6 @@ export async function loadKey(state: string): Promise<Buffer | undefined> {
 export async function holdKey(state: string, key: Buffer): Promise<Buffer> {
   await files.createDurable(keyFile(state), `${key.toString('base64')}\n`, 0o600);
   const held = await loadKey(state);
-  if (held === undefined) throw new Error(`${keyFile(state)} vanished right after it was made`);
+  if (held === undefined) throw new Error(`${keyFile(state)} disappeared right after it was created`);
   return held;
 }

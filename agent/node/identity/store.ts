@@ -41,7 +41,8 @@ export async function ensureIdentity(state: string): Promise<{ identity: Identit
   const fresh = identityFromSeed(randomBytes(32), clock.wallClock());
   const created = await files.createDurable(identityFile(state), serializeIdentity(fresh), 0o600);
   const identity = await loadIdentity(state);
-  if (identity === undefined) throw new Error(`${identityFile(state)} vanished right after it was made`);
+  if (identity === undefined)
+    throw new Error(`${identityFile(state)} disappeared right after it was created`);
   return { identity, created };
 }
 

@@ -43,7 +43,7 @@ test('the medium is never taken, even by name, by its serial and with wipe: all'
     const choice = choose([stick], said, { medium });
     assert.equal(choice.chosen, undefined);
     assert.equal(refusals('sdb', choice), 'the installer runs from it');
-    assert.equal(choice.reason, 'this machine has no disk but the one that the installer runs from');
+    assert.equal(choice.reason, "this machine has no disk other than the installer's own");
     assert.match(choice.fix ?? '', /^connect a disk/);
   }
   assert.equal(choose([disk('sda'), stick], {}, { medium }).chosen?.name, 'sda');
@@ -98,9 +98,9 @@ test('a disk is selected by serial, model, size or path, and all conditions must
 });
 
 test('data is kept unless wipe lists the serial of the disk, or is all', () => {
-  const held = full('sda', { contents: ['a volume of LVM (LVM2_member)'] });
+  const held = full('sda', { contents: ['an LVM volume (LVM2_member)'] });
   const refused = choose([held]);
-  assert.equal(refusals('sda', refused), 'holds a volume of LVM (LVM2_member)');
+  assert.equal(refusals('sda', refused), 'holds an LVM volume (LVM2_member)');
   assert.equal(refused.reason, 'no disk is empty and large enough');
   assert.equal(choose([held], { wipe: 'S-sdb' }).chosen, undefined);
   assert.equal(choose([held], { disk: { path: '/dev/sda' } }).chosen, undefined);
@@ -127,7 +127,7 @@ test('small, read-only and used disks are refused, each with its reason, whateve
   ];
   const choice = choose(disks, { wipe: 'all' });
   assert.equal(choice.chosen, undefined);
-  assert.equal(refusals('sda', choice), 'too small: 4.0 GB, at least 8 GB are needed');
+  assert.equal(refusals('sda', choice), 'too small: 4.0 GB, at least 8 GB required');
   assert.equal(refusals('sdb', choice), 'read-only');
   assert.equal(refusals('sdc', choice), 'in use: sdc1 is mounted at /home; in use: lvm vg0-x is on it');
   assert.equal(choose([disk('mmcblk0', { size: 7_818_182_656 })]).chosen?.name, 'mmcblk0');
@@ -217,7 +217,7 @@ test('an impossible size is a mistake in the file, not a missing disk', () => {
 test('a path or wipe setting that matches no whole disk is reported', () => {
   const parted = full('sda', { members: ['sda', 'sda1'] });
   const because = (settings: object) => choose([parted], settings).reason ?? '';
-  assert.match(because({ disk: { path: '/dev/sda1' } }), /sda1 is a part of \/dev\/sda, and a whole disk/);
+  assert.match(because({ disk: { path: '/dev/sda1' } }), /sda1 is a partition of \/dev\/sda; a whole disk/);
   assert.match(because({ disk: { path: '/dev/disk/by-id/x' } }), /there is no \/dev\/disk\/by-id\/x$/);
   for (const wipe of ['/dev/sda', 'true', 'S-other'])
     assert.match(because({ wipe }), new RegExp(`wipe: ${wipe} is not the serial of a disk here`));
@@ -255,7 +255,7 @@ test('a serial below wipe that a refused disk has too erases neither', () => {
 test('a link by id that fits two disks chooses neither, a link by place does', () => {
   const twins = ['sda', 'sdb'].map((name) => disk(name, { serial: 'S', transport: 'usb' }));
   const by = (path: string) => choose(twins, { disk: { path } }, { resolved: { [path]: '/dev/sdb' } });
-  assert.match(by('/dev/disk/by-id/usb-Disk_One_S-0:0').reason ?? '', /fits several disks: .*sda, .*sdb/);
+  assert.match(by('/dev/disk/by-id/usb-Disk_One_S-0:0').reason ?? '', /matches several disks: .*sda, .*sdb/);
   assert.equal(by('/dev/disk/by-path/pci-0:1').chosen?.name, 'sdb');
 });
 

@@ -59,7 +59,7 @@ export function chooseDisk(
         : wipeTwins(one, others, settings.wipe);
       if (twins.length === 0) return { judged, chosen: one.disk, reason: undefined, fix: undefined };
       const all = judged.filter((it) => it === one || twins.includes(it));
-      const what = asked ? `${settings.disk.path} fits` : 'the wipe setting matches';
+      const what = asked ? `${settings.disk.path} matches` : 'the wipe setting matches';
       return none(`${what} several disks: ${names(all)}`, nameOneBy(all, judged));
     }
     const what = asked ? 'the rule matches' : empty.length > 0 ? 'there are' : 'the wipe setting matches';
@@ -67,7 +67,7 @@ export function chooseDisk(
     return none(`${what} several ${kind}: ${names(meant)}`, nameOneBy(meant, judged));
   }
   if (judged.every((it) => isMedium(it, surroundings))) {
-    const but = disks.length === 0 ? '' : ' but the one that the installer runs from';
+    const but = disks.length === 0 ? '' : " other than the installer's own";
     return none(`this machine has no disk${but}`, 'connect a disk, or check the disk controller');
   }
   if (candidates.length === 0) {
@@ -127,7 +127,7 @@ export function judge(
   if (medium) refusals.push('the installer runs from it');
   else if (disk.labels.some((label) => /^cidata$/i.test(label))) refusals.push('the seed is on it');
   if (!medium && disk.size < smallest)
-    refusals.push(`too small: ${bytesText(disk.size)}, at least ${Math.ceil(smallest / 1e9)} GB are needed`);
+    refusals.push(`too small: ${bytesText(disk.size)}, at least ${Math.ceil(smallest / 1e9)} GB required`);
   if (disk.readOnly) refusals.push('read-only');
   if (!medium) refusals.push(...disk.uses.map((use) => `in use: ${use}`));
   if (!medium && !allowed && disk.contents.length > 0) refusals.push(`holds ${disk.contents.join(', ')}`);
@@ -164,7 +164,7 @@ function pathTrouble(
   const place = resolved[path] ?? path;
   const whole = disks.find(({ members }) => members.includes(place.replace(/^\/dev\//, '')));
   if (whole === undefined) return `: there is no ${path}`;
-  return whole.path === place ? '' : `: ${path} is a part of ${whole.path}, and a whole disk is needed`;
+  return whole.path === place ? '' : `: ${path} is a partition of ${whole.path}; a whole disk is required`;
 }
 
 function fits(disk: Disk, rule: InstallSettings['disk'], { resolved = {} }: Surroundings): boolean {
@@ -194,8 +194,8 @@ const BY_PLACE = 'disk: {path: /dev/disk/by-path/...}';
 function nameOneBy(list: readonly Judged[], all: readonly Judged[]): string {
   const disks = all.map(({ disk }) => disk);
   return list.every(({ disk }) => namesOne(disks, disk.serial))
-    ? 'name one by serial: install.yaml, disk: {serial: ...}'
-    : `name one by its place: install.yaml, ${BY_PLACE}`;
+    ? 'select one by serial: install.yaml, disk: {serial: ...}'
+    : `select one by path: install.yaml, ${BY_PLACE}`;
 }
 
 function names(list: readonly Judged[]): string {

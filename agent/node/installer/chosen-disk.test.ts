@@ -32,15 +32,15 @@ test('an unchanged disk has no differences', () => {
 });
 
 for (const [what, now, opened, told] of [
-  ['serial', { serial: 'S2' }, {}, 'its serial was S1 and is S2'],
-  ['serial that is gone', { serial: undefined }, {}, 'its serial was S1 and is none'],
-  ['WWN', { wwn: '0x6000' }, {}, 'its WWN was 0x5000 and is 0x6000'],
-  ['model', { model: 'OTHER' }, {}, 'its model was ACME and is OTHER'],
-  ['size', {}, { size: 4_000_000_000 }, 'its size was 8000000000 bytes and is 4000000000 bytes'],
-  ['sector', { logicalSector: 4096 }, {}, 'its sector was 512 bytes and is 4096 bytes'],
-  ['disk sequence', {}, { sequence: '22' }, 'its sequence number was 21 and is 22'],
-  ['device number', {}, { number: '8:32' }, 'its device number was 8:16 and is 8:32'],
-  ['contents', { contents: ['a file system'] }, {}, 'its contents was nothing and is a file system'],
+  ['serial', { serial: 'S2' }, {}, 'its serial changed from S1 to S2'],
+  ['serial that is gone', { serial: undefined }, {}, 'its serial changed from S1 to none'],
+  ['WWN', { wwn: '0x6000' }, {}, 'its WWN changed from 0x5000 to 0x6000'],
+  ['model', { model: 'OTHER' }, {}, 'its model changed from ACME to OTHER'],
+  ['size', {}, { size: 4_000_000_000 }, 'its size changed from 8000000000 bytes to 4000000000 bytes'],
+  ['sector', { logicalSector: 4096 }, {}, 'its sector changed from 512 bytes to 4096 bytes'],
+  ['disk sequence', {}, { sequence: '22' }, 'its sequence number changed from 21 to 22'],
+  ['device number', {}, { number: '8:32' }, 'its device number changed from 8:16 to 8:32'],
+  ['contents', { contents: ['a file system'] }, {}, 'its contents changed from nothing to a file system'],
 ] as const) {
   test(`a disk with another ${what} than the chosen one is detected`, () => {
     const found = differences(chosen, { ...chosen, ...now }, { identity: { ...identity, ...opened } });

@@ -46,7 +46,7 @@ export function differences(chosen: Disk, now: Disk, opened: Pick<BlockDevice, '
   ];
   return facts
     .filter(([, before, after]) => before !== after)
-    .map(([what, before = 'none', after = 'none']) => `its ${what} was ${before} and is ${after}`);
+    .map(([what, before = 'none', after = 'none']) => `its ${what} changed from ${before} to ${after}`);
 }
 
 function contents(disk: Disk): string {

@@ -85,7 +85,7 @@ export function answer(situation: Situation, now: Dialogue, typed: string): Dial
 }
 
 function pick(show: readonly string[]): Dialogue {
-  return { at: 'pick', show, ask: 'Number of the disk to install to, r to look again, q to leave: ' };
+  return { at: 'pick', show, ask: 'Number of the disk to install to, r to rescan, q to quit: ' };
 }
 
 function confirm(situation: Situation, judged: Judged, before: readonly string[]): Dialogue {

@@ -89,7 +89,7 @@ function noImage(message: string, cause?: unknown): AgentError {
     code: 'install.image',
     exit: 'storage',
     message,
-    fix: 'write the medium again, and let it be verified: clusteros-build flash',
+    fix: 'rewrite and verify the medium: clusteros-build flash',
     cause,
   });
 }

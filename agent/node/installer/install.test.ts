@@ -116,7 +116,7 @@ for (const [sector, size] of [
       taken: ['cluster.key', 'node.yaml', 'meta-data', 'user-data'],
       refused: [],
     });
-    assert.match(shown, /Writing +100 %[\s\S]*Reading back +100 %[\s\S]*all of\nit was read back|read back/);
+    assert.match(shown, /Writing +100 %[\s\S]*Reading back +100 %[\s\S]*and\sverified/);
     const state = inspect(undo, folder, disk, sector);
     assert.equal(
       readFileSync(path.join(state, 'cluster.key'), 'utf8'),
@@ -179,7 +179,7 @@ test('each disk that may not be written to is refused with its reason', NEEDS, a
   await refused([empty], /no disk but the one/, /the installer runs from it/, empty.path);
   if (spawnSync('pvcreate', ['--version']).status === 0) {
     execFileSync('pvcreate', ['-y', '-q', other.path], { stdio: 'pipe' });
-    await refused([other], /no disk is empty/, /volume of LVM \(LVM2_member\)/);
+    await refused([other], /no disk is empty/, /LVM volume \(LVM2_member\)/);
   }
   const image = path.join(folder, 'mounted');
   mkdirSync(image);
@@ -210,7 +210,7 @@ test('a disk is chosen and confirmed at the console', NEEDS, async (t) => {
 });
 
 for (const [what, exchange, evidence] of [
-  ['was exchanged for another empty one', () => {}, /its sequence number was \d+ and is \d+/],
+  ['was exchanged for another empty one', () => {}, /its sequence number changed from \d+ to \d+/],
   [
     'was exchanged for one with data',
     (file: string) => execFileSync('mkfs.ext4', ['-q', '-F', file, '64M']),

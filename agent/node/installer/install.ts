@@ -161,7 +161,7 @@ async function readSettings(
     exit: 'usage',
     message: 'invalid install settings in the seed; nothing was done',
     evidence: read.mistakes.join('\n'),
-    fix: 'correct clusteros/install.yaml on the seed, and start again',
+    fix: 'correct clusteros/install.yaml on the seed, then reboot',
   });
 }
 
@@ -196,7 +196,7 @@ function noDisk({ choice }: Situation): AgentError {
     exit: 'notDone',
     message: choice.reason ?? 'no console to confirm on, and the seed does not set unattended: true',
     evidence: [...reasons, ...(choice.reason === undefined ? [] : refusalScreen(choice))].join('\n'),
-    fix: choice.fix ?? 'put unattended: true into clusteros/install.yaml on the seed',
+    fix: choice.fix ?? 'set unattended: true in clusteros/install.yaml on the seed',
   });
 }
 

@@ -31,7 +31,7 @@ function stateLines(it: Judged | undefined): string[] {
   const { otherPaths, serial = '' } = it.disk;
   const said = it.refusals.length > 0 ? it.refusals : it.wipes.map((what) => `WILL BE DESTROYED: ${what}`);
   const also = otherPaths.length > 0 ? [`the same disk as ${otherPaths.join(', ')}`] : [];
-  const whole = serial.length > SERIAL_WIDTH ? [`its whole serial is ${serial}`] : [];
+  const whole = serial.length > SERIAL_WIDTH ? [`full serial: ${serial}`] : [];
   return [...also, ...whole, ...(said.length > 0 ? said : ['empty'])].flatMap((text) =>
     folded(`     - ${text}`, '       '),
   );
@@ -39,14 +39,14 @@ function stateLines(it: Judged | undefined): string[] {
 
 /** A choice that was not made, and what to do. */
 export function refusalScreen({ reason, fix }: Choice): string[] {
-  return [...folded(`Nothing is installed: ${reason}.`, ''), ...folded(`To go on: ${fix}.`, '')];
+  return [...folded(`Cannot install: ${reason}.`, ''), ...folded(`Fix: ${fix}.`, '')];
 }
 
 export function confirmScreen(disk: Disk, wipes: readonly string[], name: string): string[] {
   return [
     ...folded(`${name} will be installed to ${diskText(disk)}.`, ''),
     wipes.length > 0
-      ? 'ALL THAT IS ON THIS DISK WILL BE DESTROYED:'
+      ? 'ALL DATA ON THIS DISK WILL BE DESTROYED:'
       : 'The disk is empty. All of it will be used.',
     ...wipes.flatMap((what) => folded(`  - ${what}`, '    ')),
   ];
@@ -58,12 +58,12 @@ export function doneScreen(
   after: 'reboot' | 'poweroff' | 'wait',
 ): string[] {
   const next = {
-    reboot: 'Restarting. Pull out the stick if the machine starts from it again.',
-    poweroff: 'Switching off. Pull out the stick before switching on.',
-    wait: 'Pull out the stick and restart.',
+    reboot: 'Rebooting. Remove the stick if the machine boots from it again.',
+    poweroff: 'Powering off. Remove the stick before powering on.',
+    wait: 'Remove the stick and reboot.',
   };
   return [
-    ...folded(`Installed to ${diskText(disk)}; all of it was read back.`, ''),
+    ...folded(`Installed to ${diskText(disk)} and verified.`, ''),
     ...folded(takenText(seed), ''),
     next[after],
   ];

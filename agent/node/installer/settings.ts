@@ -22,20 +22,20 @@ export const installSchema = z.strictObject({
   disk: z
     .strictObject({
       size: sizeText.optional().describe('within 5 %, or a range: 480GB, 400GB-600GB'),
-      model: someText.optional().describe('as the disk says it, or with * at an end'),
-      serial: someText.optional().describe('as the disk says it'),
+      model: someText.optional().describe('as the disk reports it; * matches at either end'),
+      serial: someText.optional().describe('as the disk reports it'),
       path: z
         .string()
         .regex(/^\/dev\/[\w./:@+-]+$/, 'expected a path such as /dev/nvme0n1 or /dev/disk/by-path/...')
         .optional(),
     })
     .prefault({})
-    .describe('all that is said must hold; without any, the only empty disk is taken'),
+    .describe('the disk must match every field; if none is set, the only empty disk is used'),
   wipe: z
     .union([someText, z.array(someText)])
     .optional()
     .describe('serials of disks whose data may be destroyed, or all'),
-  unattended: z.boolean().default(false).describe('ask nothing'),
+  unattended: z.boolean().default(false).describe('install without prompting'),
   after: z.enum(['reboot', 'poweroff', 'wait']).default('reboot').describe('what to do after installing'),
 });
 

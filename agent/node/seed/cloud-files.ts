@@ -118,10 +118,10 @@ function inItems(
   });
 }
 
-const NOT_RUN = 'ignored: this image does not run the module of cloud-init for it';
+const NOT_RUN = 'ignored: this image does not run the cloud-init module for it';
 const INSTEAD: Readonly<Record<string, string>> = {
   ssh_authorized_keys: 'ignored here: expected below a user in users:',
   defer: 'ignored: this image does not run write_files_deferred; use runcmd',
   ssh_import_id: 'ignored: write the keys below a user in users:',
-  packages: 'ignored: packages belong into the image (packages: in cluster.yaml), or into runcmd',
+  packages: 'ignored: list packages in the image (packages: in cluster.yaml), or install them in runcmd',
 };

@@ -81,7 +81,7 @@ function judgeOffer(
       if (held.retired?.includes(mark)) {
         return stay(
           'ignored',
-          `it is the key ${mark}, which this cluster has replaced by ${fingerprint(held.key)}`,
+          `it is the old key ${mark}, which this cluster replaced with ${fingerprint(held.key)}`,
         );
       }
     }

@@ -66,7 +66,7 @@ test('a copy beside the original file is reported, and system leftovers are not'
     copies.map(({ name, reason }) => [name, reason]),
     ['cluster.key.bak', 'Cluster.Key'].map((name) => [
       `clusteros/${name}`,
-      'cluster.key is there too, and is the one that is read',
+      'cluster.key also exists and takes precedence',
     ]),
   );
   const litter = ['._cluster.key', '.DS_Store', 'System Volume Information', 'Thumbs.db'];

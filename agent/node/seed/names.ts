@@ -58,9 +58,7 @@ export function misnamed(
         if (meant === undefined) return [];
         const right = CLOUD_FILES.some((file) => file === meant) ? meant : `${SEED_FOLDER}/${meant}`;
         const there = here.includes(meant) && entryOf(names, meant) !== undefined;
-        const reason = there
-          ? `${meant} is there too, and is the one that is read`
-          : `expected ${right}: rename it`;
+        const reason = there ? `${meant} also exists and takes precedence` : `expected ${right}: rename it`;
         return [{ name: `${place}${name}`, place, reason }];
       });
   const inFolder = [...NODE_FILES, INSTALL_SETTINGS];

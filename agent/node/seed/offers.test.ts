@@ -44,7 +44,7 @@ test('files are found in any case, and similar names are reported', async (t) =>
     [
       ['cluster.key', 'offered'],
       ['node.yaml', 'offered'],
-      ['user-data.txt', 'user-data is there too, and is the one that is read'],
+      ['user-data.txt', 'user-data also exists and takes precedence'],
       ['cluster.token.txt', 'expected clusteros/cluster.token: rename it'],
     ],
   );
@@ -63,7 +63,7 @@ test('lines that cloud-init would silently ignore are reported with their positi
       'ignored' in content ? content.ignored : '?',
     ]);
   put('user-data', '#cloud-config\nusers: []\n');
-  assert.deepEqual(await told(), [['user-data', 'meta-data must be there too']]);
+  assert.deepEqual(await told(), [['user-data', 'it also requires meta-data']]);
   put('meta-data', 'instance-id: 1\n');
   assert.deepEqual(await told(), []);
   put('network-config', 'version: 2\nethernets:\n  eno1: {dhcp4: yes}\nvlan: {}\n');

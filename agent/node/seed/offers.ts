@@ -126,7 +126,7 @@ async function cloudOffers(paths: Paths, root: readonly { readonly name: string 
     const mistakes =
       offer !== undefined && 'bytes' in offer.content ? cloudMistakes(item, offer.content.bytes) : [];
     if (lacking.length > 0)
-      offers.push(ignoredOffer(item, paths.seed, `${lacking.join(' and ')} must be there too`));
+      offers.push(ignoredOffer(item, paths.seed, `it also requires ${lacking.join(' and ')}`));
     else if (mistakes.length > 0)
       offers.push(ignoredOffer(item, paths.seed, mistakes.slice(0, 8).join('; ')));
     else if (offer !== undefined && 'refusal' in offer.content) offers.push(offer);

@@ -16,7 +16,7 @@ test('a time zone or an account that the node cannot have is a mistake of user-d
   );
   assert.match(
     mistakes.map(({ text }) => text).join('\n'),
-    /Europe\/Berlin.*\n.*a program.*\n.*primary_group/,
+    /Europe\/Berlin.*\n.*a system account.*\n.*primary_group/,
   );
   assert.deepEqual(
     nameMistakes({ timezone: 'US/Pacific', users: [{ name: 'admin' }, { name: 'root' }] }),

@@ -23,7 +23,7 @@ export function nameMistakes(userData: unknown): Mistake[] {
 function accountMistake(user: unknown): string | undefined {
   const name = typeof user === 'string' ? user : valueAt(user, ['name']);
   if (typeof name !== 'string' || name === 'root') return undefined;
-  if (isSystemUser(name)) return 'not created: a program of the image has this account; choose another name';
+  if (isSystemUser(name)) return 'not created: a system account has this name; choose another name';
   const hasGroup = ['primary_group', 'primary-group', 'no_user_group', 'no-user-group'].some((key) =>
     valueAt(user, [key]),
   );

@@ -118,7 +118,7 @@ function lostKey(): AgentError {
     code: 'key.lost',
     exit: 'refused',
     message: 'the cluster key of this node was removed while the agent was running',
-    fix: 'put it back as cluster.key beside node.yaml in /etc/clusteros, mode 0600; to see it on another node: node-agent key show',
+    fix: 'restore it as /etc/clusteros/cluster.key, mode 0600; to print it, run node-agent key show on another node',
   });
 }
 

@@ -94,6 +94,6 @@ function idleGpuIn(uevent: string, report: string | undefined): Omit<IdleGpu, 'a
     return { id, code: 'gpu.no-driver', summary, fix };
   }
   if (vendor !== AMD) return undefined;
-  const fix = 'see sudo journalctl -k -g amdgpu; only images for usb and iso have its firmware';
+  const fix = 'see sudo journalctl -k -g amdgpu; only usb and iso images include its firmware';
   return { id, code: 'gpu.no-driver', summary: 'this AMD card has no driver', fix };
 }

@@ -101,7 +101,7 @@ export function conditionOf(error: AgentError, otherwise = TRIED_AGAIN): FoundCo
   };
 }
 
-const TRIED_AGAIN = 'retried automatically; see journalctl -u node-agent';
+const TRIED_AGAIN = 'see journalctl -u node-agent; the agent retries automatically';
 
 function fromErrors(facts: Facts): FoundCondition[] {
   const parts = [facts.identity, facts.key, ...facts.spoilt, facts.storage];
@@ -109,7 +109,7 @@ function fromErrors(facts: Facts): FoundCondition[] {
   const distinct = errors.filter(
     (error, index) => errors.findIndex(({ code }) => code === error.code) === index,
   );
-  return distinct.map((error) => conditionOf(error, 'see the message'));
+  return distinct.map((error) => conditionOf(error, 'see journalctl -u node-agent'));
 }
 
 function fromSettings(facts: Facts): FoundCondition[] {
@@ -133,7 +133,7 @@ function fromSettings(facts: Facts): FoundCondition[] {
     found.push({
       code: 'seed.cloud-init',
       state: 'misconfigured',
-      summary: 'cloud-init did not carry out all of the seed',
+      summary: 'cloud-init did not apply all of the seed',
       evidence: cloud.reason,
       endedBy: 'correct user-data on the CIDATA volume, change instance-id in meta-data, and restart',
     });
@@ -145,7 +145,7 @@ function fromSettings(facts: Facts): FoundCondition[] {
       state: 'misconfigured',
       summary: 'the network configuration was refused; wired interfaces without one use DHCP',
       evidence: network.reason,
-      endedBy: `correct the file that it names, and restart; network-config is: sudoedit ${KEPT_NETWORK_CONFIG}`,
+      endedBy: `correct the file named above, then reboot; for network-config, run sudoedit ${KEPT_NETWORK_CONFIG}`,
     });
   }
   return found;
@@ -158,7 +158,7 @@ const BEFORE_ENROLMENT: FoundCondition = {
   code: ENROL_WAITING,
   state: 'waiting',
   summary: 'waiting for a member that accepts the token',
-  endedBy: 'a member of the cluster on this network; or name one: node-agent join ADDRESS',
+  endedBy: 'start a cluster member on this network, or run node-agent join ADDRESS',
 };
 
 function fromWaiting(facts: Facts, more: readonly FoundCondition[]): FoundCondition[] {
@@ -173,7 +173,7 @@ function fromWaiting(facts: Facts, more: readonly FoundCondition[]): FoundCondit
       state: 'waiting',
       summary: 'waiting for a cluster key',
       evidence:
-        refused.map(({ source, reason }) => `the one from the ${source} was refused: ${reason}`).join('\n') ||
+        refused.map(({ source, reason }) => `the key from the ${source} was refused: ${reason}`).join('\n') ||
         undefined,
       endedBy: KEY_MISSING_ENDED_BY,
     },
@@ -184,10 +184,10 @@ function unusableKey({ variable, reason, fingerprint }: RefusedKey): FoundCondit
   return {
     code: 'key.unusable',
     state: 'misconfigured',
-    summary: `${variable} does not hold a cluster key: the nodes of a cluster refuse this one`,
+    summary: `${variable} is not a valid cluster key: other nodes refuse this node`,
     evidence: `${reason}\nother nodes log it as a key with the fingerprint ${fingerprint}`,
     endedBy:
-      'start this node again with the key of the cluster (on a member: sudo node-agent key show); ' +
-      'for a new cluster, create one key for all its nodes: openssl rand -base64 32',
+      'restart this node with the cluster key (on a member: sudo node-agent key show); for a new ' +
+      'cluster, create one key for all nodes: openssl rand -base64 32',
   };
 }

@@ -24,12 +24,12 @@ test('a node names the label it lacks, or the setting that disables the workload
   assert.deepEqual(settings?.labels, { gpu: 'true', rack: '07' });
   assert.deepEqual(mayPlace('page', settings.workloads.page, settings.labels), {
     reason: 'it requires !gpu, and this node has gpu=true',
-    endedBy: 'another label: node-agent label; or the setting workloads.page.where',
+    endedBy: 'change the labels with node-agent label, or change workloads.page.where',
   });
   const off = resolveSettings([readEnvironment({ CLUSTEROS_WORKLOADS_PAGE_ENABLED: 'no' })]).settings;
   const placed = off && mayPlace('page', off.workloads.page, off.labels);
   assert.ok(placed !== undefined && placed !== true);
-  assert.match(placed.reason, /disable it/);
+  assert.match(placed.reason, /disabled in this node's settings/);
 });
 
 test('labels and constraints can be set by variables, and a mistake names its variable', () => {

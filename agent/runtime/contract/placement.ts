@@ -11,11 +11,11 @@ export function mayPlace<N extends WorkloadName>(
   const setting = `workloads.${name}`;
   if (!enabled) {
     return {
-      reason: 'the settings of this node disable it',
-      endedBy: `the setting ${setting}.enabled`,
+      reason: "disabled in this node's settings",
+      endedBy: `set ${setting}.enabled to true to run it here`,
     };
   }
   const reason = unmet(where, labels);
   if (reason === undefined) return true;
-  return { reason, endedBy: `another label: node-agent label; or the setting ${setting}.where` };
+  return { reason, endedBy: `change the labels with node-agent label, or change ${setting}.where` };
 }

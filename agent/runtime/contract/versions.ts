@@ -22,7 +22,7 @@ export function fits(
   if (!needs?.sameImage) return true;
   const image = mostFrequent(voters.map((versions) => versions.image));
   if (image === undefined || image === own.image) return true;
-  return `it needs the image ${image} of the voters, and this node has ${own.image || 'none'}`;
+  return `it needs the voters' image ${image}, and this node has ${own.image || 'none'}`;
 }
 
 /** Numbers compare as numbers, as in `3.4.23` < `3.5.16`; what follows them does not count. Pure. */

@@ -13,8 +13,8 @@ import { isAmong } from './spread.ts';
 type Place = { readonly act: 'run' } | ({ readonly act: 'leave' | 'end' } & Obstacle);
 
 const UNREADABLE: Obstacle = {
-  reason: 'identity or settings of this node cannot be read',
-  endedBy: 'node-agent status says why',
+  reason: "cannot read this node's identity or settings",
+  endedBy: 'run node-agent status to see why',
 };
 
 /**
@@ -38,7 +38,7 @@ export function placeOf(
   if (among !== true) return { act: 'end', ...among };
   const fit = fits(needs, clusterFacts.versions, clusterFacts.voterVersions);
   if (fit === true) return { act: 'run' };
-  return { act: 'leave', reason: fit, endedBy: 'install the image of the other nodes on this one' };
+  return { act: 'leave', reason: fit, endedBy: 'install the same image as on the other nodes' };
 }
 
 const LINES_SHOWN = 8;
@@ -70,8 +70,8 @@ export function watched(before: Watched, name: string, seen: UnitState, nowMs: n
     signal === undefined
       ? code === undefined
         ? 'ended'
-        : `ended with code ${code}`
-      : `was ended by ${signal}`;
+        : `exited with code ${code}`
+      : `was killed by ${signal}`;
   return {
     up: false,
     restarts: failed(before.restarts, nowMs),
@@ -84,7 +84,7 @@ export function notStarted(before: Watched, name: string, error: unknown, nowMs:
   const restarts = failed(before.restarts, nowMs);
   if (!(error instanceof AgentError))
     return { up: false, restarts, fault: { reason: `${name}: ${String(error)}` } };
-  const { code, message: reason, evidence, fix = 'see the message' } = error;
+  const { code, message: reason, evidence, fix = 'see journalctl -u node-agent' } = error;
   const missing = code === 'unit.missing-program' ? { reason, endedBy: fix } : undefined;
   return { up: false, restarts, fault: { reason, evidence, missing } };
 }
@@ -150,7 +150,7 @@ export interface Passed extends Omit<NodeWorkloadState, 'name' | 'sinceMs'> {
   readonly conditions?: readonly FoundCondition[];
 }
 
-const TRIED_AGAIN = 'restarted automatically, with backoff';
+const TRIED_AGAIN = "see journalctl -u 'clusteros-node-*'; it restarts automatically, with backoff";
 
 /**
  * How a workload is by its programs. Pure.
@@ -189,8 +189,8 @@ function faultCondition(workload: string, { reason, evidence }: Fault, runsAgain
   return {
     code: `workload.${workload}.failed`,
     state: 'failed',
-    summary: `${workload} ${runsAgain ? 'was just restarted' : 'does not work on this node'}: ${reason}`,
+    summary: `${workload} ${runsAgain ? 'was just restarted' : 'is failing on this node'}: ${reason}`,
     evidence,
-    endedBy: `${TRIED_AGAIN}; see journalctl -u 'clusteros-node-*'`,
+    endedBy: TRIED_AGAIN,
   };
 }

@@ -86,7 +86,7 @@ export function createEvery(deps: EveryDeps): EveryController {
     const pass = async (workload: NodeWorkload): Promise<Passed> =>
       held === undefined
         ? passWorkload(workload, { ...inputs, context: contextNow() }, signal)
-        : { state: 'unwanted', reason: held, endedBy: 'node-agent join ADDRESS' };
+        : { state: 'unwanted', reason: held, endedBy: 'run node-agent join ADDRESS' };
     const passed: (Passed & { readonly name: string })[] = [];
     for (const workload of workloads) {
       const { name } = workload;
@@ -182,7 +182,7 @@ async function leaveAll(
   if (context === undefined) return;
   for (const { name, leave } of workloads) {
     await leave?.(context, signal).catch((error: unknown) => {
-      log.warning('the node leaves all the same', { workload: name, reason: String(error) });
+      log.warning('leaving anyway', { workload: name, reason: String(error) });
     });
   }
 }

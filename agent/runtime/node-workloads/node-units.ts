@@ -49,7 +49,7 @@ export function createNodeUnits({ units, started, log, nowMs, mayStart }: NodeUn
       // A unit that the last agent started and that has exited was not stopped on purpose.
       const before = watches.get(name) ?? { ...NEVER_SEEN, up: known.includes(name) };
       const after = watched(before, name, state, nowMs());
-      if (before.up && !after.up) log.warning('a program ended', { workload, reason: after.fault?.reason });
+      if (before.up && !after.up) log.warning('a program exited', { workload, reason: after.fault?.reason });
       watches.set(name, after);
     }
     return seen;

@@ -14,8 +14,8 @@ interface PassInputs {
 }
 
 const NO_ADDRESS: Obstacle = {
-  reason: 'this node has no address in the mesh yet',
-  endedBy: 'node-agent status says what the mesh waits for',
+  reason: 'this node has no mesh address yet',
+  endedBy: 'no action needed during startup; otherwise see node-agent status',
 };
 
 /** Start, tend or end one workload on this node. */

@@ -38,5 +38,8 @@ test('nodes without the wanted labels do not count, and a node that is left out 
     { name: 'page', nodes: '1', where: '' },
     { me, voters: [], alive: others, nodes: ALL },
   );
-  assert.deepEqual(said, { reason: '1 other node runs it', endedBy: 'the setting workloads.page.nodes' });
+  assert.deepEqual(said, {
+    reason: '1 other node runs it',
+    endedBy: 'no action needed; to run it here, change workloads.page.nodes',
+  });
 });

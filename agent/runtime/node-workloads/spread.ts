@@ -21,9 +21,9 @@ export function isAmong(
   { me, voters, alive, nodes: known }: Pick<ClusterFacts, 'me' | 'voters' | 'alive' | 'nodes'>,
 ): true | Obstacle {
   if (nodes === 'every') return true;
-  const endedBy = `the setting workloads.${name}.nodes`;
+  const endedBy = `no action needed; to run it here, change workloads.${name}.nodes`;
   if (nodes === 'voters')
-    return voters.includes(me) || { reason: 'only voters run it, and this node is none', endedBy };
+    return voters.includes(me) || { reason: 'only voters run it, and this node is not a voter', endedBy };
   const present = new Set([...alive, me]);
   const order = known
     .filter(({ id, labels }) => present.has(id) && unmet(where, labels) === undefined)

@@ -16,8 +16,8 @@ export async function allowOlder(client: Pick<EtcdClient, 'range' | 'txn'>, role
     throw new AgentError({
       code: 'role.no-state',
       exit: 'notDone',
-      message: `no state of a role ${JSON.stringify(role.slice(0, 40))} was ever committed`,
-      fix: 'node-agent status lists the roles',
+      message: `no state was ever committed for the role ${JSON.stringify(role.slice(0, 40))}`,
+      fix: 'list the roles: node-agent status',
     });
   }
   const key = recordKey(role);
@@ -29,15 +29,13 @@ export async function allowOlder(client: Pick<EtcdClient, 'range' | 'txn'>, role
     throw new AgentError({
       code: 'role.held',
       exit: 'notDone',
-      message: `the role ${role} has a holder that works: its state was written just now`,
-      fix: 'node-agent status',
+      message: `the role ${role} has a working holder, which just wrote its state`,
+      fix: 'no action needed; see node-agent status',
     });
   }
   const [holder] = (await client.range(KEYS.role(role))).kvs;
   return {
     done: `the next holder of ${role} starts with the newest state that it can reach`,
-    note: `Generation ${record.generation} of ${record.takenAt} is given up if no node has it.${
-      holder === undefined ? ' A node that failed to start the role tries again within 10 minutes.' : ''
-    }`,
+    note: `Generation ${record.generation} of ${record.takenAt} is discarded if no node has it.${holder === undefined ? ' A node that failed to start the role retries within 10 minutes.' : ''}`,
   };
 }

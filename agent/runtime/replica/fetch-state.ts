@@ -56,7 +56,7 @@ export async function fetchState(deps: RestoreDeps, record: CommitRecord): Promi
       const found = await newestOf(deps, links, isOld ? undefined : record);
       if (found !== undefined) {
         const reason = isOld ? RECOVERED : older ? BY_ORDER : evidence;
-        deps.log.warning('the state of a role may be older than what was committed last', {
+        deps.log.warning("a role's state may be older than the last commit", {
           ...{ role, generation: found.generation, committed: record.generation, reason },
         });
         return { ...found, reason };
@@ -66,9 +66,9 @@ export async function fetchState(deps: RestoreDeps, record: CommitRecord): Promi
     throw new AgentError({
       code: 'replica.unreachable',
       exit: 'notDone',
-      message: `no node that answers has the state of ${role} (generation ${record.generation}); it is on ${named}`,
+      message: `no reachable node has the state of ${role} (generation ${record.generation}); it is on ${named}`,
       evidence,
-      fix: `start one of them: ${named}; or lose the changes that only they have: node-agent role restore ${role} --older`,
+      fix: `start one of ${named}; or, to discard the changes that only they have, run node-agent role restore ${role} --older`,
     });
   } finally {
     for (const link of links.values()) link.close();
@@ -101,7 +101,7 @@ async function soundTree(
 ): Promise<Tree | undefined> {
   const kept = store.generations().find((generation) => generation.at === at);
   if (kept?.digest !== digest) {
-    tell(kept === undefined ? 'it does not have this generation' : 'what it has was never committed');
+    tell(kept === undefined ? 'it does not have this generation' : 'its copy was never committed');
     return undefined;
   }
   try {
@@ -113,8 +113,8 @@ async function soundTree(
   }
 }
 
-const BY_ORDER = 'an operator took the newest that could be reached';
-const RECOVERED = 'the cluster was recovered, and this is the newest that could be reached';
+const BY_ORDER = 'an operator chose the newest reachable state';
+const RECOVERED = 'the cluster was recovered, and this is the newest reachable state';
 
 /** @param record none is newer than what was committed: who has such a one did not get it acknowledged */
 async function newestOf(

@@ -40,7 +40,7 @@ export function createDraft({ epoch, generation, after, store }: DraftDeps): Dra
       throw new AgentError({
         code: 'replica.apart',
         exit: 'internal',
-        message: 'the store of this node has other packs than its holder wrote',
+        message: "this node's store does not match the packs that the holder wrote",
       });
     }
     [last, part, chunks, bytes] = [at, part + 1, new Map(), 0];

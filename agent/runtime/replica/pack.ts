@@ -191,9 +191,9 @@ export function damaged(evidence: string, cause?: unknown): AgentError {
   return new AgentError({
     code: 'replica.damaged',
     exit: 'storage',
-    message: 'a copy of the state of a role is damaged',
+    message: "a copy of a role's state is damaged",
     evidence,
-    fix: 'another copy is used; check the disk of this node: dmesg, smartctl',
+    fix: "check this node's disk (dmesg, smartctl); another copy is used",
     cause,
   });
 }
@@ -208,7 +208,7 @@ function cut(
     const bytes = body.subarray(offset, offset + length);
     offset += length;
     if (!wanted.has(name)) return [];
-    if (chunkDigest(bytes) !== name) throw new Error(`the chunk ${name} is not what its digest says`);
+    if (chunkDigest(bytes) !== name) throw new Error(`the chunk ${name} does not match its digest`);
     return [[name, bytes] as const];
   });
 }

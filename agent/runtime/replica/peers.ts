@@ -100,7 +100,7 @@ export function serveCopies({ channel, get, client, storeOf }: ServeDeps): void 
       async answer(message) {
         const held = holderOf(role);
         if (held !== undefined && BigInt(epochOfHolder(held)) > BigInt(epoch))
-          throw new Error('the role has another holder by now');
+          throw new Error('the role has a new holder');
         const answer = await answerLink(store, epoch, message);
         void store.compact();
         return answer;

@@ -46,7 +46,7 @@ export async function readRecord(client: Pick<EtcdClient, 'range'>, role: string
   throw new AgentError({
     code: 'replica.record',
     exit: 'refused',
-    message: `the record of the state of ${role} in etcd cannot be read`,
+    message: `cannot read the state record of ${role} in etcd`,
     evidence: kv.value.slice(0, 200),
     fix: 'run the same version of the agent on all nodes',
   });
@@ -78,6 +78,6 @@ export async function writeRecord(
   throw new AgentError({
     code: 'replica.lost',
     exit: 'refused',
-    message: `the role ${role} went to another node: this node no longer keeps its state`,
+    message: `the role ${role} moved to another node: this node no longer saves its state`,
   });
 }

@@ -1,3 +1,4 @@
+import { count } from '../../base/plural.ts';
 import type { Chain } from './chain.ts';
 import { damaged } from './pack.ts';
 import { applyChanges, emptyTree, type Tree, treeDigest } from './tree.ts';
@@ -32,5 +33,6 @@ export async function* chunksOf(
   for (let at = 0; at <= index && wanted.size > 0; at += 1) {
     for (const chunk of (await chain.read(at, wanted)).chunks) if (wanted.delete(chunk[0])) yield chunk;
   }
-  if (wanted.size > 0) throw damaged(`${wanted.size} chunks are missing in ${chain.name}`);
+  if (wanted.size > 0)
+    throw damaged(`${count(wanted.size, 'chunk is', 'chunks are')} missing in ${chain.name}`);
 }

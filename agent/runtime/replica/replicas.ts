@@ -76,7 +76,7 @@ function createKeeper(
       const told = state.facts?.(context) ?? Promise.resolve({});
       facts = factsSchema.parse(await withDeadline(told, FACTS_MS, TIME));
     } catch (error) {
-      log.warning('a role does not tell the facts of its state', { role: role.name, reason: textOf(error) });
+      log.warning('a role did not report the facts of its state', { role: role.name, reason: textOf(error) });
     }
     return facts;
   };
@@ -121,7 +121,7 @@ function createKeeper(
       // On a full disk programs end in order too, with less saved than they had.
       const isWhole = clean && (await hasRoom(paths.state)) === true;
       const isKept = await ending.finish(isWhole, deadlineMs);
-      if (!isKept) log.warning('the last changes of a role were not kept', { role: role.name });
+      if (!isKept) log.warning("a role's last changes were not saved", { role: role.name });
       if (holder === ending) holder = undefined;
     },
     handOver: async (deadlineMs) => (await holder?.handOver(deadlineMs)) ?? false,

@@ -40,18 +40,18 @@ export function replicaConditions(
     found.push({
       code: `role.${role}.alone`,
       state: 'waiting',
-      summary: `no copy of the state of ${role} on another node: it would be lost with this machine`,
+      summary: `the state of ${role} has no replica: it would be lost with this machine`,
       evidence: copies.map(({ id, fault: why = 'it is behind' }) => `${nameOf(id)}: ${why}`).join('\n'),
-      endedBy: 'a copy on one of them; to see why there is none, here and there: journalctl -u node-agent',
+      endedBy: 'see journalctl -u node-agent here and on those nodes',
     });
   }
   if (fault !== undefined && lagMs >= LATE_MS) {
     found.push({
       code: `role.${role}.unkept`,
       state: 'failed',
-      summary: `changes of the state of ${role} are not kept: they would be lost with this machine`,
+      summary: `changes to the state of ${role} are not being saved: they would be lost with this machine`,
       evidence: fault,
-      endedBy: 'retried automatically; see the evidence',
+      endedBy: 'see journalctl -u node-agent; the agent retries automatically',
     });
   }
   return found;

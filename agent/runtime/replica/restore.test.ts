@@ -82,7 +82,7 @@ test('no holder starts with less while a silent node has more, and the error nam
   for (const machine of [b, c]) await machine.boot();
   const { failure } = await begin(b);
   assert.match(failure?.message ?? '', new RegExp(`it is on ${a.id}$`));
-  assert.match(failure?.fix ?? '', new RegExp(`start one of them: ${a.id}`));
+  assert.match(failure?.fix ?? '', new RegExp(`start one of ${a.id}`));
 
   await allowOlder(machines.etcd, 'page');
   const older = await begin(b);
@@ -101,7 +101,7 @@ test('a state damaged on all nodes falls back to the previous generation, with t
   for (const machine of [a, b, c]) machine.crash(false);
   for (const { disk } of [b, c]) disk.rot('00000001.packs', 0.999);
   for (const machine of [b, c]) await machine.boot();
-  assert.match((await begin(b)).failure?.message ?? '', /no node that answers has the state/);
+  assert.match((await begin(b)).failure?.message ?? '', /no reachable node has the state/);
   a.disk.rot('00000001.packs', 0.999);
   await a.boot();
   const { restored } = await begin(b);

@@ -50,7 +50,7 @@ export async function restore(deps: RestoreDeps): Promise<Begin> {
   const { at, digest, takenAt, generation, facts, clean, reason } = found;
   const copies = store.has(found.at) ? joinCopies(record.copies, [me]) : record.copies;
   const seen = await claim({ at, digest, takenAt, generation, facts, epoch, clean: false, copies }, mod);
-  deps.log.info('the state of a role is here', { role, generation, takenAt, kept: keeps });
+  deps.log.info("restored a role's state", { role, generation, takenAt, kept: keeps });
   return {
     restored: { kind: clean || deps.isInUse ? 'clean' : 'crash', takenAt, generation, facts, reason },
     tree,

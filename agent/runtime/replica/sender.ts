@@ -65,7 +65,7 @@ export function startSender({ id, connect, store, time, signal, changed }: Sende
         throw new AgentError({
           code: 'replica.apart',
           exit: 'notDone',
-          message: `it has ${head || 'nothing'} and does not take ${packs.last}`,
+          message: `it has ${head || 'nothing'} and refuses ${packs.last}`,
         });
       }
       from = head;

@@ -41,15 +41,16 @@ export interface ClusterFacts {
   readonly nodes: readonly { readonly id: string; readonly labels: Labels }[];
 }
 
-export const RESIGNED_ENDED_BY = 'a restart of the agent; after a leave: node-agent join ADDRESS';
+export const RESIGNED_ENDED_BY =
+  'run systemctl restart node-agent; after a leave, run node-agent join ADDRESS';
 const NOT_REACHABLE: Obstacle = {
   reason: 'etcd is not reachable yet',
-  endedBy: 'a voter that this node reaches through the mesh: node-agent members',
+  endedBy: 'no action needed during startup; otherwise check the voters: node-agent members',
 };
 
 const REGISTRY_UNREAD: Obstacle = {
   reason: 'this node has not read the registry yet: its labels are not known',
-  endedBy: 'the first answer from etcd, within seconds',
+  endedBy: 'no action needed: etcd answers within seconds',
 };
 
 /** @param resigned why this node releases its roles */
@@ -94,16 +95,19 @@ function mayHold(view: View, me: string, consensus: Consensus | undefined): true
   if (consensus === undefined || consensus.place === 'none') {
     return {
       reason: 'this node is not in a cluster yet',
-      endedBy: 'it joins one: node-agent status says how',
+      endedBy: 'run node-agent status to see what it is waiting for',
     };
   }
   const registry = view.get('registry');
   if (registry === undefined) return consensus.endpoints.length === 0 ? NOT_REACHABLE : REGISTRY_UNREAD;
   if (registry.evicted.includes(me)) {
-    return { reason: 'this node has been evicted', endedBy: `on any other node: node-agent readmit ${me}` };
+    return { reason: 'this node has been evicted', endedBy: `run node-agent readmit ${me} on another node` };
   }
   if (!view.get('mesh')?.ready) {
-    return { reason: 'the mesh is not up', endedBy: 'node-agent status says what the mesh waits for' };
+    return {
+      reason: 'the mesh is not up',
+      endedBy: 'no action needed during startup; otherwise see node-agent status',
+    };
   }
   const own = view.get('gossip')?.members.find(({ id }) => id === me);
   if (own?.status === 'leaving' || own?.status === 'left') {

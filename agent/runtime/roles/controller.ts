@@ -209,11 +209,14 @@ function unsetIn(view: View, roles: readonly Role[]): readonly string[] {
     .map(({ name }) => name);
 }
 
-const UNSET: Obstacle = { reason: 'the settings of this node do not ask for it', endedBy: 'other settings' };
-const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'its next boot' };
+const UNSET: Obstacle = {
+  reason: "not configured in this node's settings",
+  endedBy: 'no action needed; to run it here, change the settings',
+};
+const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down', endedBy: 'no action needed' };
 const OTHER_CLUSTER: Obstacle = {
-  reason: 'this node is ending the roles of its former cluster',
-  endedBy: 'a few seconds',
+  reason: 'this node is stopping the roles of its former cluster',
+  endedBy: 'no action needed',
 };
 
 function unwanted(roles: readonly Role[]): readonly RoleState[] {

@@ -157,7 +157,7 @@ async function attend(
   }
 }
 
-const LATE = { code: 'role.late', exit: 'refused', message: 'the lease ended during the start' } as const;
+const LATE = { code: 'role.late', exit: 'refused', message: 'the lease expired during the start' } as const;
 const EXITED = {
   code: 'role.exited',
   exit: 'internal',

@@ -43,15 +43,15 @@ const TRY_APART_MS = 1_000;
 
 const NO_QUORUM: Obstacle = {
   reason: 'etcd has no quorum, which every role needs',
-  endedBy: 'more voters that answer: start them, or repair the network between them',
+  endedBy: 'start the missing voters, or repair the network between them',
 };
 const MOVES: Obstacle = {
   reason: 'an operator is moving it to another node',
-  endedBy: 'that node takes it; else another one after a lease',
+  endedBy: 'no action needed: that node takes it, or another one after a lease period',
 };
 const NOT_READ: Obstacle = {
   reason: 'its holder is not known yet',
-  endedBy: 'the first answer from etcd, within seconds',
+  endedBy: 'no action needed: etcd answers within seconds',
 };
 
 /** What to do about one role. Pure. */
@@ -74,7 +74,7 @@ export function planRole(it: Situation, nowMs: number): Decision {
   }
   if (nowMs < it.backoffUntilMs) {
     const reason = `it failed here: ${it.lastFault ?? 'for an unknown reason'}`;
-    const endedBy = `retried here in ${secondsTo(it.backoffUntilMs, nowMs)} s, unless another node takes it first`;
+    const endedBy = `no action needed: this node retries in ${secondsTo(it.backoffUntilMs, nowMs)} s, unless another node takes it first`;
     return { act: 'none', state: 'failed', reason, endedBy, atMs: it.backoffUntilMs };
   }
   const { key } = it.observation;
@@ -85,13 +85,13 @@ export function planRole(it: Situation, nowMs: number): Decision {
   const fromMs = Math.max(ownMs, it.lastTryMs + TRY_APART_MS);
   if (nowMs >= fromMs) return { act: 'take', silent: key, state: 'candidate' };
   if (key === undefined) {
-    const endedBy = `one of them takes it; else this node in ${secondsTo(fromMs, nowMs)} s`;
-    const reason = isElsewhere ? MOVES.reason : 'other nodes come first';
+    const endedBy = `no action needed: this node takes it in ${secondsTo(fromMs, nowMs)} s if no other does`;
+    const reason = isElsewhere ? MOVES.reason : 'other nodes have priority';
     return { act: 'none', state: 'candidate', reason, endedBy, atMs: fromMs };
   }
   if (key.id === it.me) {
-    const reason = 'this node held it before its agent ended';
-    const endedBy = `that lease ends in ${secondsTo(fromMs, nowMs)} s`;
+    const reason = 'this node held it before its agent stopped';
+    const endedBy = `no action needed: the old lease expires in ${secondsTo(fromMs, nowMs)} s`;
     return { act: 'none', state: 'waiting', reason, endedBy, atMs: fromMs };
   }
   return { act: 'none', state: 'candidate', atMs: fromMs };

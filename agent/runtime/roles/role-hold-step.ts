@@ -16,7 +16,7 @@ type Of<Kind extends HoldEvent['kind']> = Extract<HoldEvent, { kind: Kind }>;
 
 const URGENCY: readonly Cause['why'][] = ['order', 'late', 'lost'];
 const LATE: Cause = { why: 'late', reason: 'the lease could not be renewed in time', end: 'lost' };
-const LOST: Cause = { why: 'lost', reason: 'the role went to another node', end: 'lost' };
+const LOST: Cause = { why: 'lost', reason: 'the role moved to another node', end: 'lost' };
 const [HEALTH_MS, HEALTH_FAILURES] = [2_000, 3];
 /** Timers do not count the sleep of a machine: look at the clock this often. */
 const WATCH_MS = 250;

@@ -264,7 +264,7 @@ test('a node with another image or an older engine than required says so', () =>
   assert.equal(fits(undefined, own, []), true);
   assert.match(String(fits({ engines: { etcd: '3.4.29' } }, own, [])), /needs etcd 3\.4\.29.*has 3\.4\.23/);
   const other = { ...own, image: 'b' };
-  assert.match(String(fits({ sameImage: true }, own, [other, other, own])), /needs the image b/);
+  assert.match(String(fits({ sameImage: true }, own, [other, other, own])), /needs the voters' image b/);
   assert.equal(fits({ sameImage: true }, own, [own, own, other]), true);
   assert.ok(compareVersions('3.5.16', '3.4.30') > 0 && compareVersions('', '1') < 0);
 });

@@ -191,14 +191,14 @@ function apartOf(settings: ClusterFacts['workloads'][Role['name']]): readonly st
 function mayRun(role: Role, clusterFacts: ClusterFacts, isIdle: boolean): true | Obstacle {
   if (clusterFacts.may !== true) return clusterFacts.may;
   if (isIdle && role.requires !== undefined && !clusterFacts.running.includes(role.requires)) {
-    const endedBy = `node-agent status says what ${role.requires} waits for`;
-    return { reason: `it needs ${role.requires}, which does not run here yet`, endedBy };
+    const endedBy = `run node-agent status to see what ${role.requires} is waiting for`;
+    return { reason: `it needs ${role.requires}, which is not running here yet`, endedBy };
   }
   const placed = mayPlace(role.name, clusterFacts.workloads[role.name], clusterFacts.labels);
   if (placed !== true) return placed;
   const fit = fits(role.needs, clusterFacts.versions, clusterFacts.voterVersions);
   if (fit === true) return true;
-  return { reason: fit, endedBy: 'install the image of the other nodes on this one' };
+  return { reason: fit, endedBy: 'install the same image as on the other nodes' };
 }
 
 /** Absent while this node knows too little. */
@@ -214,9 +214,10 @@ function conditionsOf(role: string, { state, reason = '' }: Decision): readonly 
     {
       code: `role.${role}.failed`,
       state: 'failed',
-      summary: `the role ${role} does not work on this node`,
+      summary: `the role ${role} is failing on this node`,
       evidence: reason,
-      endedBy: `another node takes it, and this one retries automatically; see journalctl -u 'clusteros-role-*'`,
+      endedBy:
+        "see journalctl -u 'clusteros-role-*'; another node takes the role, and this one retries automatically",
     },
   ];
 }

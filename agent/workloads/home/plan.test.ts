@@ -42,11 +42,11 @@ test('what the lab already has is mounted as it is described', () => {
 test('mistakes in the settings of home directories are found', () => {
   const wrong = [
     ['server: "disk != ssd"', /name of a node, or a label/],
-    ['mount: { source: "nas:/a b" }', /without blanks/],
+    ['mount: { source: "nas:/a b" }', /without spaces/],
     ['quota: 20G', /a number of GiB/],
     ['quota: -1', /0 or more/],
     ['{ quota: 1, mount: { source: "nas:/home" } }', /set it on that server/],
-    ['mount: { type: "nfs 4" }', /a type of file system/],
+    ['mount: { type: "nfs 4" }', /a file system type/],
     ['{ server: n1, mount: { source: "nas:/home" } }', /either server or mount/],
   ] as const;
   for (const [text, expectation] of wrong) {

@@ -24,7 +24,7 @@ export async function recordOf(
       typeof status === 'string'
         ? []
         : status.conditions.map((each) =>
-            [`${each.code} since ${each.since}: ${each.summary}`, each.evidence, `ended by: ${each.endedBy}`]
+            [`${each.code} since ${each.since}: ${each.summary}`, each.evidence, `fix: ${each.endedBy}`]
               .filter(Boolean)
               .join('\n'),
           ),

@@ -105,7 +105,7 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
   assert.match(info, /^ +settings +consensus\.timers: "normal"$/m);
   const events = await machine.must(['node-agent', 'events']);
   assert.match(events, /^\d{4}-\S+Z {2}cluster\.(genesis|confirmed) +\S.* [0-9a-f]{8}\b/m);
-  assert.match(events, /^\d{4}-\S+Z {2}leader\.changed +n\d leads$/m);
+  assert.match(events, /^\d{4}-\S+Z {2}leader\.changed +n\d is the leader$/m);
 
   // As the image installs it; here the plain program comes first on the PATH.
   await machine.writeFile('/tmp/serf', renderSerfWrapper(machine.paths.run), 0o755);

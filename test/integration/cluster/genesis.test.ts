@@ -37,7 +37,7 @@ test('of six expected machines, four start a cluster and three do not', async (t
       const text = await left[0]?.must(['node-agent', 'status']);
       assert.match(
         text ?? '',
-        /^waiting +waiting for machines: 3 of 6 seen, 4 needed \(consensus\.waiting\)$/m,
+        /^waiting +waiting for machines: 3 of 6 seen, 4 required \(consensus\.waiting\)$/m,
       );
       assert.match(text ?? '', /^ +ended by +1 more of the 6 expected machines$/m);
       assert.match(text ?? '', /^ +seen: n2, n3, this node$/m);
@@ -51,7 +51,7 @@ test('of six expected machines, four start a cluster and three do not', async (t
         const status = await machine.until('is one too many', (now) => told(now) !== undefined, WAIT_MS);
         assert.match(
           told(status)?.summary ?? '',
-          /^3 machines have this cluster key, but .*expect is 2: no cluster/,
+          /^refusing to bootstrap: 3 machines have this cluster key, but .*expect is 2, so they could split/,
         );
         const others = left.filter((other) => other !== machine).map(({ name }) => name);
         assert.equal(told(status)?.evidence, `known: ${others.join(', ')}, this node`);
@@ -217,7 +217,7 @@ async function waitsFor(machine: Machine, seen: number): Promise<void> {
     async () => {
       const { conditions } = await machine.agentStatus();
       const waiting = conditions.find(({ code }) => code === 'consensus.waiting');
-      assert.equal(waiting?.summary, `waiting for machines: ${seen} of 6 seen, 4 needed`);
+      assert.equal(waiting?.summary, `waiting for machines: ${seen} of 6 seen, 4 required`);
       return true;
     },
     { deadlineMs: WAIT_MS },

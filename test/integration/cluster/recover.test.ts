@@ -33,7 +33,8 @@ for (const [way, words, skip] of [
       await returning.powerCut();
       const alone = await last.until(
         'it reports the lost quorum and how to recover',
-        ({ conditions }) => conditions.some(({ code }) => code === 'consensus.no-quorum'),
+        ({ conditions }) =>
+          conditions.some(({ code, summary }) => code === 'consensus.no-quorum' && /required$/.test(summary)),
         120_000,
       );
       assert.match(alone.conditions.map(({ endedBy }) => endedBy).join(), /node-agent recover/);

@@ -54,7 +54,7 @@ test('a role follows moves and labels, and stops when no node may hold it', {
     const left = machines.find((machine) => machine !== second && machine !== now);
     assert.ok(left);
     await left.writeFile(left.paths.config, 'workloads: { page: { enabled: false } }\n', 0o600);
-    await left.until('it leaves the role to others', saysOf(/disable it/), 60_000);
+    await left.until('it leaves the role to others', saysOf(/disabled in this node's settings/), 60_000);
     await first.must(['node-agent', 'label', now.name, 'retired=']);
     await now.until('nobody may hold it', saysOf(/!retired/), 60_000);
     await now.until('nobody holds it', (status) => roleIn(status, 'page')?.holder === undefined, 60_000);

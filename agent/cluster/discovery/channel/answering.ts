@@ -71,7 +71,7 @@ export async function answerRequest(
     return answer(await handler(judged, request.body, keep && keepFor(deps, judged, identity, keep)));
   } catch (error) {
     const known = error instanceof AgentError;
-    deps.log[known ? 'info' : 'error']('a request of a peer failed', {
+    deps.log[known ? 'info' : 'error']('a peer request failed', {
       peer: address,
       kind: request.kind,
       reason: String(known ? error.message : error instanceof Error ? error.stack : error),

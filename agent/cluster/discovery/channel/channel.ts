@@ -150,7 +150,7 @@ function notListening(port: number, cause: unknown): AgentError {
       : `cannot listen on port ${port}/tcp: ${errno}`,
     fix: busy
       ? `stop the other program (ss -ltnp 'sport = :${port}'), or set discovery.port, the same on all nodes`
-      : 'see the message; retried automatically',
+      : 'see journalctl -u node-agent; the agent retries automatically',
     cause,
   });
 }

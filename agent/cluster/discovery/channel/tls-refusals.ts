@@ -42,9 +42,9 @@ export function isKeyAlert(error: unknown): boolean {
 
 const WORDS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
-  EHOSTUNREACH: 'no route to it',
-  ENETUNREACH: 'no route to its network',
-  ETIMEDOUT: 'it does not answer in time',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'network unreachable',
+  ETIMEDOUT: 'connection timed out',
   ECONNRESET: 'it closed the connection',
   EPROTO: 'it does not speak the peer protocol',
 };

@@ -84,6 +84,6 @@ function known<T>(command: string, value: T | undefined): T {
   throw new AgentError({
     code: 'gossip.rpc-answer',
     exit: 'internal',
-    message: `Serf's answer to ${command} cannot be understood`,
+    message: `invalid response from Serf to ${command}`,
   });
 }

@@ -97,10 +97,10 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
         try {
           for (const value of reader.push(chunk)) take(value);
         } catch (cause) {
-          close("Serf's answer cannot be understood", cause);
+          close('invalid response from Serf', cause);
         }
       },
-      onClose: (cause) => close('Serf has closed the connection', cause),
+      onClose: (cause) => close('Serf closed the connection', cause),
     })
     .catch((cause: unknown) => {
       throw unreachable(host, port, cause);
@@ -140,11 +140,11 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
         if (timer.signal.aborted) return;
         reject(timedOut(command, limitMs));
         // A late answer would be taken for a record of a stream.
-        close(`Serf has not answered ${command}`);
+        close(`Serf did not answer ${command}`);
       });
       const parts = [encode({ Command: command, Seq: seq })];
       if (body !== undefined) parts.push(encode(body));
-      if (socket?.write(Buffer.concat(parts)) === false) close('Serf does not read what we send');
+      if (socket?.write(Buffer.concat(parts)) === false) close('Serf is not reading requests');
     });
 
   return {
@@ -160,7 +160,7 @@ async function open({ host, port }: Endpoint, timeoutMs: number): Promise<Connec
       };
     },
     ended: end.signal,
-    close: () => close('we have closed the connection to Serf'),
+    close: () => close('the agent closed the connection to Serf'),
   };
 }
 
@@ -210,7 +210,7 @@ function timedOut(command: string, limitMs: number): AgentError {
   return new AgentError({
     code: 'gossip.rpc-timeout',
     exit: 'internal',
-    message: `Serf has not answered ${command} within ${limitMs / 1000} s`,
+    message: `Serf did not answer ${command} within ${limitMs / 1000} s`,
   });
 }
 
