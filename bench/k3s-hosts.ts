@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import { K3S } from '../agent/workloads/k3s/config.ts';
 import { placesIn } from '../agent/workloads/k3s/membership.ts';
 import { clock } from '../build/host.ts';
-import { K3S_FOLDER } from '../image-layers/k3s-files.ts';
+import { K3S_FOLDER } from '../image-layers/k3s/layer.ts';
 import { newKey } from '../test/cluster/forming.ts';
 import { k3sHosts } from '../test/cluster/k3s/files.ts';
 import { createNamespaceCluster } from '../test/cluster/namespaces/cluster.ts';

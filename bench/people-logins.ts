@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { KEYS } from '../agent/base/records/keys.ts';
-import { JUPYTERHUB_FOLDER } from '../image-layers/jupyterhub.ts';
+import { JUPYTERHUB_FOLDER } from '../image-layers/jupyterhub/layer.ts';
 import { etcdctl } from '../test/cluster/leadership.ts';
 import { type Classroom, user } from '../test/cluster/notebooks/classroom.ts';
 import { median, verdict } from './figures.ts';

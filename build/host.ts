@@ -24,4 +24,5 @@ export {
   which,
 } from './host/process.ts';
 export * as proxy from './host/proxy.ts';
+export * as sourceFiles from './host/source-files.ts';
 export * as thisMachine from './host/this-machine.ts';

@@ -1,8 +1,6 @@
-/** What cloud-init may read: a copy of the seed's files, or nothing (admit-user-data in image-layers/first-boot.ts). */
-export const CLOUD_SEED = '/run/clusteros/cloud';
-
 /**
- * How the image has cloud-init behave. With a seed it does a handful of things, without one it does not run.
+ * How the image has cloud-init behave, by etc/cloud/cloud.cfg.d/91-clusteros.cfg of the layer `base`.
+ * With a seed it does a handful of things, without one it does not run.
  *
  * - **One place for the seed.** `clusteros-seed.service` mounts the volume labelled CIDATA read-only at
  *   /run/clusteros/seed, before cloud-init, and copies what cloud-init may read of it. NoCloud finds the copy as its
@@ -16,48 +14,15 @@ export const CLOUD_SEED = '/run/clusteros/cloud';
  * - **Names.** `preserve_hostname: true`: without a `hostname:` the node names itself. A seed with a name says
  *   `preserve_hostname: false` too.
  *
- * - **Not for the network.** netplan gets the seed's network-config, and cloud-init an empty one: image-layers/network.ts.
+ * - **Not for the network.** netplan gets the seed's network-config, and cloud-init an empty one: image-layers/network/.
  * - **Not for the usual seed.** What `clusteros-build seed` writes is applied by a script of the image before
  *   cloud-init would start, in a tenth of the time; any other line of user-data, and cloud-init applies all of it.
  *
  * Holds for cloud-init 22.4 (Debian 12) to 25.x.
  */
-export const CLOUD_CONFIG = `# Cluster-OS: cloud-init reads the NoCloud seed at ${CLOUD_SEED} and does nothing without it.
-datasource_list: [NoCloud]
-datasource:
-  NoCloud:
-    fs_label: null
-users: []
-disable_root: true
-ssh_pwauth: false
-preserve_hostname: true
-manage_etc_hosts: false
-# SSH host keys are made by clusteros-ssh-host-key.service.
-ssh_deletekeys: false
-ssh_publish_hostkeys:
-  enabled: false
-# systemd-repart and systemd-growfs do this, without cloud-init.
-growpart:
-  mode: "off"
-resize_rootfs: false
-apt:
-  preserve_sources_list: true
-package_update: false
-package_upgrade: false
-system_info:
-  network:
-    renderers: [networkd]
-    activators: [networkd]
-cloud_init_modules:
-  - write_files
-  - set_hostname
-  - users_groups
-cloud_config_modules:
-  - timezone
-  - runcmd
-cloud_final_modules:
-  - scripts_user
-`;
+
+/** What cloud-init may read: a copy of the seed's files, or nothing (admit-user-data in image-layers/base/). */
+export const CLOUD_SEED = '/run/clusteros/cloud';
 
 /** When it exists, a seed's user-data is taken on any boot and not only on the first: `seed.user_data: always`. */
 export const FOLLOW_USER_DATA = '/etc/clusteros/follow-user-data';
@@ -65,7 +30,7 @@ export const FOLLOW_USER_DATA = '/etc/clusteros/follow-user-data';
 /** Where NoCloud looks by default, and what it may read. */
 export const CLOUD_SEED_LINK = { path: '/var/lib/cloud/seed/nocloud', target: CLOUD_SEED } as const;
 
-/** Exists if our script has applied the user-data of the seed: image-layers/user-data.ts. */
+/** Exists if our script has applied the user-data of the seed: image-layers/base/files/usr/lib/clusteros/apply-user-data. */
 export const USER_DATA_APPLIED = '/run/clusteros/user-data-applied';
 
 /** cloud-init may start when all of these exist; with only some, its NoCloud would refuse the seed. */

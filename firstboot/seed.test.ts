@@ -5,9 +5,9 @@ import { readDocument } from '../agent/base/config/document.ts';
 import { cloudMistakes, MODULE_KEYS } from '../agent/node/seed/cloud-files.ts';
 import { CLOUD_FILES } from '../agent/node/seed/names.ts';
 import { files, run, which } from '../build/host.ts';
+import { base } from '../image-layers/base/layer.ts';
 import { matchesGolden } from '../qemu/golden.ts';
 import { checkSeed } from './checks.ts';
-import { CLOUD_CONFIG } from './cloud-config.ts';
 import { sampleFiles } from './sample.ts';
 import { type SeedInput, seedFiles } from './seed.ts';
 
@@ -136,7 +136,8 @@ test('the inputs of the goldens pass the checks', () => {
 });
 
 test('the image runs exactly the cloud-init modules that the seed needs', () => {
-  const config = parse(CLOUD_CONFIG, { version: '1.1' });
+  const { text } = base.files.find((file) => file.path.endsWith('/91-clusteros.cfg'));
+  const config = parse(text, { version: '1.1' });
   const modules = [config.cloud_init_modules, config.cloud_config_modules, config.cloud_final_modules].flat();
   // The agent tells what of user-data no module will do.
   assert.deepEqual(modules, Object.keys(MODULE_KEYS));

@@ -43,7 +43,7 @@ export interface LayerFile {
 /** The user of a program; its group has the same name and number. */
 export interface LayerUser {
   readonly name: string;
-  /** The same in every image, since state outlives an image: 870 to 879, which none of our packages uses. */
+  /** The same in every image: see users.ts. */
   readonly id: number;
   readonly summary: string;
 }

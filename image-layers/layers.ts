@@ -1,92 +1,84 @@
-import { accountTables } from './account-tables.ts';
-import { accounting } from './accounting.ts';
-import { accounts } from './accounts.ts';
+import { accountTables } from './account-tables/layer.ts';
+import { accounting } from './accounting/layer.ts';
+import { accounts } from './accounts/layer.ts';
 import { HOST_PACKAGES, LEFT_TO_HOST } from './adopted.ts';
-import { agent } from './agent.ts';
-import { awake } from './awake.ts';
-import { base } from './base.ts';
-import { clock } from './clock.ts';
-import { consensus } from './consensus.ts';
-import { container } from './container.ts';
-import { gateway } from './gateway.ts';
-import { hardware } from './hardware.ts';
-import { home } from './home.ts';
-import { jobLogins } from './job-logins.ts';
-import { jupyterhub } from './jupyterhub.ts';
-import { k3s } from './k3s.ts';
+import { agent } from './agent/layer.ts';
+import { awake } from './awake/layer.ts';
+import { base } from './base/layer.ts';
+import { clock } from './clock/layer.ts';
+import { consensus } from './consensus/layer.ts';
+import { container } from './container/layer.ts';
+import { gateway } from './gateway/layer.ts';
+import { hardware } from './hardware/layer.ts';
+import { home } from './home/layer.ts';
+import { jobLogins } from './job-logins/layer.ts';
+import { jupyterhub } from './jupyterhub/layer.ts';
+import { k3s } from './k3s/layer.ts';
 import type { BaseName, Layer } from './layer.ts';
-import { manual } from './manual.ts';
-import { mesh } from './mesh.ts';
-import { mpi } from './mpi.ts';
-import { network } from './network.ts';
-import { nodeMetrics } from './node-metrics.ts';
-import { nvidia } from './nvidia.ts';
-import { roles } from './roles.ts';
-import { slurm } from './slurm.ts';
-import { quotaModule, virtual } from './virtual.ts';
+import { manual } from './manual/layer.ts';
+import { mesh } from './mesh/layer.ts';
+import { mpi } from './mpi/layer.ts';
+import { network } from './network/layer.ts';
+import { nodeMetrics } from './node-metrics/layer.ts';
+import { nvidia } from './nvidia/layer.ts';
+import { quotaModule } from './quotas/layer.ts';
+import { roles } from './roles/layer.ts';
+import { slurm } from './slurm/layer.ts';
+import { virtual } from './virtual/layer.ts';
 
-/** What makes a node of a system that boots. */
-const NODE = [
-  accounts,
-  accountTables,
-  mesh,
-  consensus,
-  agent,
-  manual,
-  roles,
-  nodeMetrics,
-  gateway,
-  slurm,
-  accounting,
-  mpi,
-  k3s,
-  home,
-  jupyterhub,
-  jobLogins,
-  nvidia,
-] as const;
+type Target = 'qcow2' | 'docker' | 'usb' | 'iso';
+/** The same packages, so that both come from one tree. */
+const VIRTUAL: readonly Target[] = ['qcow2', 'docker'];
+/** What is installed on real machines. The live system of the medium is the same one, see live/layer.ts. */
+const METAL: readonly Target[] = ['usb', 'iso'];
 
-/** What is installed on real machines. The live system of the medium is the same one, see live.ts. */
-const METAL = [base, network, clock, awake, hardware, ...NODE] as const;
+interface Entry {
+  readonly layer: Layer;
+  /** The key below `layers:` in a definition that enables it. Without one it is always present. */
+  readonly option?: string;
+  /** Default: all. */
+  readonly targets?: readonly Target[];
+  /** An adopted machine does not get it: it keeps its own boot chain, name services and logins. */
+  readonly imageOnly?: true;
+}
 
-/** What each target is made of, in order: a later layer's file or unit replaces an earlier one's. */
-const LAYERS = {
-  qcow2: [base, network, clock, awake, virtual, quotaModule, ...NODE],
-  // The same packages, so that both come from one tree.
-  docker: [base, network, clock, awake, virtual, quotaModule, ...NODE, container],
-  usb: METAL,
-  iso: METAL,
-} as const satisfies Record<string, readonly Layer[]>;
+/** Every layer, in order: a later layer's file or unit replaces an earlier one's. */
+const LAYERS = [
+  { layer: base, imageOnly: true },
+  { layer: network, imageOnly: true },
+  { layer: clock, imageOnly: true },
+  { layer: awake, imageOnly: true },
+  { layer: virtual, targets: VIRTUAL, imageOnly: true },
+  { layer: quotaModule, option: 'home', targets: VIRTUAL, imageOnly: true },
+  { layer: hardware, targets: METAL },
+  { layer: accounts },
+  { layer: accountTables, imageOnly: true },
+  { layer: mesh },
+  { layer: consensus },
+  { layer: agent },
+  { layer: manual },
+  { layer: roles },
+  { layer: nodeMetrics },
+  { layer: gateway },
+  { layer: slurm, option: 'slurm' },
+  { layer: accounting, option: 'accounting' },
+  { layer: mpi, option: 'mpi' },
+  { layer: k3s, option: 'k3s' },
+  { layer: home, option: 'home' },
+  // The environment of notebooks is made inside an image.
+  { layer: jupyterhub, option: 'jupyterhub', imageOnly: true },
+  { layer: jobLogins, option: 'job_logins', imageOnly: true },
+  { layer: nvidia, option: 'nvidia', imageOnly: true },
+  { layer: container, targets: ['docker'] },
+] as const satisfies readonly Entry[];
 
-export const ALL_LAYERS: readonly Layer[] = [
-  base,
-  network,
-  clock,
-  awake,
-  virtual,
-  quotaModule,
-  hardware,
-  ...NODE,
-  container,
-];
+type Option = Extract<(typeof LAYERS)[number], { option: string }>['option'];
+type Wanted = Readonly<Partial<Record<Option, boolean>>>;
 
-/** Layers that a definition may leave out. */
-const OPTIONAL_LAYERS = [
-  'slurm',
-  'accounting',
-  'mpi',
-  'k3s',
-  'home',
-  'jupyterhub',
-  'job_logins',
-  'nvidia',
-] as const;
-type Wanted = Readonly<Partial<Record<(typeof OPTIONAL_LAYERS)[number], boolean>>>;
+export const ALL_LAYERS: readonly Layer[] = LAYERS.map(({ layer }) => layer);
 
-export function layersFor(target: keyof typeof LAYERS, wanted: Wanted, base: BaseName): readonly Layer[] {
-  const left = new Set<string>(OPTIONAL_LAYERS.filter((name) => !wanted[name]));
-  if (!wanted.home) left.add(quotaModule.name);
-  return LAYERS[target].filter((layer: Layer) => !left.has(layer.name) && !layer.notOn?.includes(base));
+export function layersFor(target: Target, wanted: Wanted, base: BaseName): readonly Layer[] {
+  return entriesFor(target, wanted, base).map(({ layer }) => layer);
 }
 
 /** What a machine gets that keeps the system that it has: neither a boot chain nor a first start. */
@@ -94,22 +86,21 @@ export function adoptedLayers(wanted: Wanted, base: BaseName): readonly Layer[] 
   const own = { name: 'host', summary: 'what the agent needs of a system', packages: { all: HOST_PACKAGES } };
   return [
     { ...own, files: [], links: [], units: [], removes: [] },
-    ...layersFor('qcow2', wanted, base)
-      .filter((layer) => !IMAGE_ONLY.includes(layer))
-      .map((layer) => ({ ...layer, files: layer.files.filter(({ path }) => !LEFT_TO_HOST.includes(path)) })),
+    ...entriesFor('qcow2', wanted, base)
+      .filter(({ imageOnly }) => !imageOnly)
+      .map(({ layer }) => ({
+        ...layer,
+        files: layer.files.filter(({ path }) => !LEFT_TO_HOST.includes(path)),
+      })),
   ];
 }
 
-/** The environment of notebooks is made inside an image; name services and logins stay the decision of the machine. */
-const IMAGE_ONLY: readonly Layer[] = [
-  base,
-  network,
-  clock,
-  awake,
-  virtual,
-  quotaModule,
-  accountTables,
-  jupyterhub,
-  jobLogins,
-  nvidia,
-];
+function entriesFor(target: Target, wanted: Wanted, base: BaseName): Entry[] {
+  const entries: readonly (Entry & { readonly option?: Option })[] = LAYERS;
+  return entries.filter(
+    ({ layer, option, targets }) =>
+      (option === undefined || wanted[option]) &&
+      (targets?.includes(target) ?? true) &&
+      !layer.notOn?.includes(base),
+  );
+}

@@ -17,6 +17,51 @@ const valuesOf = (text: string, setting: string): string[] =>
 /** Folders of the agent that hold the cluster key, or take orders. */
 const SECRET = ['/run/clusteros/seed', '/run/clusteros/agent.sock', '/var/lib/clusteros/cluster.key'];
 
+/**
+ * What no engine of the cluster needs, taken from its unit; see systemd.exec(5). Of the agent's folders it sees
+ * nothing but what the unit binds back: not the seed and the cluster key in it, whenever that is mounted, nor the
+ * socket that takes orders. Nor does it reach systemd, by D-Bus or by its own sockets: whoever may ask it for a unit has
+ * all that a unit can have. Not /run/systemd as a whole: systemd 257 builds the unit's own root below it (226/NAMESPACE).
+ */
+const SANDBOX = `UMask=0077
+ProtectSystem=strict
+ProtectHome=yes
+TemporaryFileSystem=/var/lib/clusteros:ro /run/clusteros:ro
+InaccessiblePaths=-/etc/clusteros -/run/dbus -/run/systemd/private -/run/systemd/notify -/run/systemd/userdb
+PrivateTmp=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectProc=invisible
+AmbientCapabilities=
+NoNewPrivileges=yes
+LockPersonality=yes
+MemoryDenyWriteExecute=yes
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallFilter=~@privileged
+SystemCallErrorNumber=EPERM`;
+
+/** What a unit leaves out of it. Node compiles JavaScript, and slurmctld tells systemd of its new process. */
+const RELAXED: Readonly<Record<string, string>> = {
+  'clusteros-role-jupyterhub.service': 'MemoryDenyWriteExecute=yes\n',
+  'clusteros-role-page.service': 'MemoryDenyWriteExecute=yes\n',
+  'clusteros-role-slurm-controller.service': ' -/run/systemd/notify',
+};
+
+test('the unit of every engine contains the whole sandbox', () => {
+  for (const { path, text } of UNITS) {
+    const sandbox = SANDBOX.replace(RELAXED[path.replace(/.*\//, '')] ?? '', '');
+    assert.ok(text.includes(`\n${sandbox}\n`), path);
+  }
+});
+
 test('these engines are held to the sandbox', () => {
   assert.deepEqual(UNITS.map(({ path }) => /clusteros-(.*)\.service$/.exec(path)?.[1]).toSorted(), [
     'etcd',
@@ -66,8 +111,6 @@ test('every engine has its own user and no access to systemd', () => {
       known.some(({ name }) => name === user),
       user,
     );
-  assert.equal(new Set(known.map(({ id }) => id)).size, known.length);
-  for (const { id } of known) assert.ok(id >= 870 && id <= 879, String(id));
 });
 
 test('Serf and etcd have no UNIX sockets and no capabilities', () => {

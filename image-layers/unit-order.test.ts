@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_LAYERS } from './layers.ts';
-import { LIVE_FILES } from './live.ts';
+import { LIVE_FILES } from './live/layer.ts';
 
 /** The text of each unit that a layer writes, with its drop-ins. */
 const UNITS = new Map<string, string>();

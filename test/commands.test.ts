@@ -128,12 +128,19 @@ test('every command in templates, examples, help texts and messages exists', () 
   assert.deepEqual(faults, []);
   // In sources a call is a whole string or stands behind npx or sudo; a sentence may be about the program.
   const sources = globSync(
-    ['build/**/*.ts', 'agent/**/*.ts', 'firstboot/*.ts', 'image-layers/*.ts', 'packer/**/*.ts'],
+    [
+      'build/**/*.ts',
+      'agent/**/*.ts',
+      'firstboot/*.ts',
+      'image-layers/**',
+      '{build,packer}/**/*.sh',
+      'packer/**/*.ts',
+    ],
     {
       cwd: ROOT,
       exclude: ['**/*.test.ts', '**/testing/**'],
     },
-  );
+  ).filter((file) => statSync(path.join(ROOT, file)).isFile());
   const nameIn = (text: string) => (/^const COMMAND\b/m.test(text) ? '' : 'npx clusteros-build');
   const told = (text: string) =>
     [

@@ -1,7 +1,7 @@
 // needs: heavy
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 
@@ -241,7 +241,10 @@ const PHRASES = [
 test('code, templates and documents avoid the listed phrases', () => {
   const phrase = new RegExp(`\\b(${PHRASES.join('|')})\\b`, 'gi');
   const documents = globSync(['*.md', 'docs/**/*.md', `${FOLDERS}/**/*.{md,hbs,sh}`], { cwd: ROOT });
-  const offenders = [...sources, ...documents]
+  const shipped = globSync('image-layers/*/files/**', { cwd: ROOT }).filter((file) =>
+    statSync(path.join(ROOT, file)).isFile(),
+  );
+  const offenders = [...sources, ...documents, ...shipped]
     .filter((file) => file !== 'test/lint.test.ts')
     .flatMap((file) => (textOf(file).match(phrase) ?? []).map((found) => `${file}: ${found}`));
   assert.deepEqual(offenders, []);

@@ -8,7 +8,7 @@ import { COMMANDS } from '../agent/interface/cli/commands.ts';
 import { SHELLS, type Shell } from '../agent/interface/cli/reference/completion.ts';
 import { runCli } from '../build/cli/testing/run-cli.ts';
 import { run } from '../build/host.ts';
-import { manual } from '../image-layers/manual.ts';
+import { manual } from '../image-layers/manual/layer.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'cos-reference.'));
 after(() => rmSync(folder, { recursive: true }));

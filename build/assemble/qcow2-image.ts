@@ -1,7 +1,7 @@
 /** The target qcow2: partition table, both boot chains and the root, compressed into one file. */
 import { IMAGE_IDS_MARK } from '../../agent/node/installer/fresh-ids.ts';
+import { repartFiles } from '../../image-layers/base/state.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
-import { repartFiles } from '../../image-layers/state.ts';
 import type { Plan } from '../definition/plan.ts';
 import { humanSize } from '../definition/size.ts';
 import { OperatorError } from '../errors.ts';

@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Layer } from '../../image-layers/layer.ts';
-import { slurm } from '../../image-layers/slurm.ts';
+import { slurm } from '../../image-layers/slurm/layer.ts';
 import { planOf } from '../rootfs/testing/archive.ts';
 import { diskFiles } from './qcow2-image.ts';
 import { makeRootTree } from './root-tree.ts';

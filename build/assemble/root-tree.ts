@@ -1,6 +1,6 @@
 /** The root file system of an image: the packages' tree with our files on top. */
 
-import { AGENT_PATH } from '../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../image-layers/agent/layer.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import type { Plan } from '../definition/plan.ts';
 import { repositoryStanzas } from '../definition/repositories.ts';

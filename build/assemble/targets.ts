@@ -1,7 +1,7 @@
 /** How each target is made of the root file system. A new target is one entry here, and its layers. */
 import { sampleFiles } from '../../firstboot/sample.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
-import { LIVE_FILES } from '../../image-layers/live.ts';
+import { LIVE_FILES } from '../../image-layers/live/layer.ts';
 import type { Plan, Target } from '../definition/plan.ts';
 import type { DiskIdentifiers } from './disk/identifiers.ts';
 import { assembleDocker } from './docker/docker-archive.ts';

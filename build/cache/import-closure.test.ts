@@ -14,3 +14,8 @@ test("the assembler's key covers its imports from other folders, including threa
     assert.ok(closure.includes(file), `${file} is not in ${closure.join(' ')}`);
   assert.ok(!closure.some((file) => file.endsWith('.test.ts') || file.includes('node_modules')));
 });
+
+test('the closure of a layer has the files of its folder', async () => {
+  const closure = await importClosure([path.join(import.meta.dirname, '../assemble/targets.ts')]);
+  assert.ok(closure.includes('image-layers/live/files/etc/systemd/system/clusteros-installer.service'));
+});

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
-import { files } from '../host.ts';
+import { files, sourceFiles } from '../host.ts';
 
 const ROOT = path.join(import.meta.dirname, '..', '..');
 const IMPORTS = /(?:\bfrom\s+|\bimport\s+|\bimport\(\s*|new URL\(\s*)['"](\.{1,2}\/[^'"]+)['"]/g;
@@ -9,7 +9,7 @@ const TYPES = /^import type [^;]*;$/gm;
 
 /**
  * The sources that some sources import, directly or not, themselves among them: sorted paths below the repository.
- * What is started as a thread (`new URL('./x.ts', import.meta.url)`) counts too.
+ * What `new URL('./x', import.meta.url)` names counts too: a thread, a script, or all files of a folder.
  */
 export async function importClosure(entries: readonly string[]): Promise<string[]> {
   const seen = new Set<string>();
@@ -21,7 +21,10 @@ export async function importClosure(entries: readonly string[]): Promise<string[
     const text = (await files.readText(file)).replace(TYPES, '');
     for (const [, from = ''] of text.matchAll(IMPORTS)) {
       const imported = path.resolve(path.dirname(file), from);
-      if ((await files.statOrUndefined(imported))?.isFile()) next.push(imported);
+      const status = await files.statOrUndefined(imported);
+      if (status?.isFile()) next.push(imported);
+      else if (status?.isDirectory())
+        for (const name of sourceFiles.namesBelow(imported)) seen.add(path.join(imported, name));
     }
   }
   return [...seen].map((file) => path.relative(ROOT, file)).sort();

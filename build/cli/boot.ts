@@ -4,7 +4,7 @@ import { Option } from 'commander';
 import { readClusterKey, readPublicKeys } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
 import { writeVolume } from '../../firstboot/volume.ts';
-import { STOP_SECONDS } from '../../image-layers/roles.ts';
+import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import { chooseAccelerator } from '../../qemu/accel.ts';
 import { FIRMWARE_KINDS, type FirmwareKind } from '../../qemu/argv.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';

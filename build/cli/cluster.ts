@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { STOP_SECONDS } from '../../image-layers/roles.ts';
+import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import { askAll, chooseNode, listNodes, noCluster, removeCluster } from '../docker/cluster.ts';
 import { type Engine, findEngine } from '../docker/engine.ts';
 import { inspectNodes } from '../docker/existing.ts';

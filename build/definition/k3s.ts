@@ -1,7 +1,6 @@
 /** k3s and its container images, which no package has: where they come from, and what they must be. Pure. */
 import * as path from 'node:path';
-import { K3S_RELEASE } from '../../image-layers/k3s.ts';
-import { K3S_FOLDER } from '../../image-layers/k3s-files.ts';
+import { K3S_FOLDER, K3S_RELEASE } from '../../image-layers/k3s/layer.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import { type Mistake, valueAt } from '../../settings/mistakes.ts';
 import type { Definition } from './definition.ts';

@@ -4,6 +4,7 @@ import { settingsSchema } from '../../agent/base/config/settings.ts';
 import { portTable } from '../../agent/runtime/contract/ports.ts';
 import { WORKLOADS } from '../../agent/workloads/workloads.ts';
 import { FOLLOW_USER_DATA } from '../../firstboot/cloud-config.ts';
+import { smallestDisk } from '../../image-layers/base/state.ts';
 import {
   BASE_NAMES,
   type BaseName,
@@ -12,7 +13,6 @@ import {
   type LayerUnit,
 } from '../../image-layers/layer.ts';
 import { layersFor } from '../../image-layers/layers.ts';
-import { smallestDisk } from '../../image-layers/state.ts';
 import { nearestWord } from '../../settings/mistakes.ts';
 import { OperatorError } from '../errors.ts';
 import { BASES, type BaseProfile } from './bases.ts';

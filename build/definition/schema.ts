@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { settingsSchema } from '../../agent/base/config/settings.ts';
-import { K3S_RELEASE } from '../../image-layers/k3s.ts';
+import { K3S_RELEASE } from '../../image-layers/k3s/layer.ts';
 import { BASE_NAMES } from '../../image-layers/layer.ts';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
 import { fileSchema } from './file-schema.ts';

@@ -1,5 +1,5 @@
 /** The quick cluster as command lines of docker(1). Pure. */
-import { STOP_SECONDS } from '../../image-layers/roles.ts';
+import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import {
   DEVICES,
   LABELS,

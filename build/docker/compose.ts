@@ -1,7 +1,7 @@
 /** The quick cluster as a file for docker compose. Pure. Source: the Compose specification. */
 
 import { stringify } from 'yaml';
-import { STOP_SECONDS } from '../../image-layers/roles.ts';
+import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import {
   DEVICES,
   LABELS,

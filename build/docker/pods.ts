@@ -1,6 +1,6 @@
 /** Whether the nodes of a quick cluster can run pods: asked before any is made. */
 
-import { K3S_FOLDER } from '../../image-layers/k3s-files.ts';
+import { K3S_FOLDER } from '../../image-layers/k3s/layer.ts';
 import { judgePods, TRIAL } from '../doctor/pods.ts';
 import { OperatorError } from '../errors.ts';
 import { commandFor } from '../host/command-again.ts';

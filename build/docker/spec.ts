@@ -1,6 +1,6 @@
 /** What the quick cluster under Docker is made of: one container a node. Pure, and the only source of both forms of it. */
 import * as path from 'node:path';
-import { AGENT_STATE, KEPT_FOLDERS } from '../../image-layers/state.ts';
+import { AGENT_STATE, KEPT_FOLDERS } from '../../image-layers/base/state.ts';
 import { formatIPv4, parseNetwork, sizeOf } from '../../settings/ipv4.ts';
 import { OperatorError } from '../errors.ts';
 import { COMMAND } from '../host.ts';

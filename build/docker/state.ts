@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { parse } from 'yaml';
 import { readClusterKey } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
-import { AGENT_STATE } from '../../image-layers/state.ts';
+import { AGENT_STATE } from '../../image-layers/base/state.ts';
 import { files, thisMachine } from '../host.ts';
 import type { Engine } from './engine.ts';
 

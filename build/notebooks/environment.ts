@@ -3,7 +3,7 @@
  * the same base, kept in the cache as a tar file. The assembly puts it over the tree of the packages.
  */
 import * as path from 'node:path';
-import { JUPYTERHUB_FOLDER } from '../../image-layers/jupyterhub.ts';
+import { JUPYTERHUB_FOLDER } from '../../image-layers/jupyterhub/layer.ts';
 import { type Cache, keyOf } from '../cache.ts';
 import type { LockedEnvironment } from '../definition/environments.ts';
 import type { Plan } from '../definition/plan.ts';

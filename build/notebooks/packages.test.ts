@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { jupyterhub } from '../../image-layers/jupyterhub.ts';
+import { jupyterhub } from '../../image-layers/jupyterhub/layer.ts';
 import { BASE_NAMES } from '../../image-layers/layer.ts';
 import { files, run } from '../host.ts';
 import { pythonPackagesFor } from './packages.ts';

@@ -1,7 +1,7 @@
 /** What Packer starts from. Pure. */
-import { base } from '../../image-layers/base.ts';
+import { base } from '../../image-layers/base/layer.ts';
 import type { Layer } from '../../image-layers/layer.ts';
-import { network } from '../../image-layers/network.ts';
+import { network } from '../../image-layers/network/layer.ts';
 import type { Plan } from '../definition/plan.ts';
 
 export interface BaseImage {

@@ -1,5 +1,5 @@
 /** What of a plan a running machine can be given. Pure. */
-import { container } from '../../image-layers/container.ts';
+import { container } from '../../image-layers/container/layer.ts';
 import type { LayerUnit } from '../../image-layers/layer.ts';
 import type { Plan } from '../definition/plan.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../build/host.ts';
-import { AGENT_PATH } from '../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../image-layers/agent/layer.ts';
 import { settled } from '../cluster/forming.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';

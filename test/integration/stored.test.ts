@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { AGENT_STATE } from '../../image-layers/state.ts';
+import { AGENT_STATE } from '../../image-layers/base/state.ts';
 import { settled } from '../cluster/forming.ts';
 import type { Machine } from '../cluster/machines.ts';
 import { containers } from '../cluster/slurm/cluster.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { SSH_KEY } from '../../agent/testing/ssh-key.ts';
 import { run } from '../../build/host.ts';
-import { AGENT_STATE } from '../../image-layers/state.ts';
+import { AGENT_STATE } from '../../image-layers/base/state.ts';
 import type { Machine } from '../cluster/machines.ts';
 import { containers } from '../cluster/slurm/cluster.ts';
 import { eventually } from '../cluster/waits.ts';

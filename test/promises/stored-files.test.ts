@@ -15,7 +15,7 @@ import { checkInventory } from '../../build/rollout/inventory.ts';
 import { publicKeyOf } from '../../build/trust/minisign.ts';
 import { readPublicKey, readSignKey } from '../../build/trust/sign-key.ts';
 import { SEED_INTENT } from '../../firstboot/volume.ts';
-import { smallestDisk } from '../../image-layers/state.ts';
+import { smallestDisk } from '../../image-layers/base/state.ts';
 import { cli } from '../images.ts';
 import { RELEASES, unpacked } from './stored.ts';
 

@@ -28,7 +28,14 @@ test('a change of the agent reaches whatever runs an agent, through bundle and i
 
 test('a script of the build reaches the tests with images; an optional layer only its own', () => {
   assert.deepEqual(reachedBy('build/rootfs/hooks/setup'), ['kexec', 'nvidia', 'slurm']);
-  assert.deepEqual(reachedBy('image-layers/nvidia.ts'), ['nvidia']);
+  assert.deepEqual(reachedBy('image-layers/nvidia/layer.ts'), ['nvidia']);
+});
+
+test('a file of a layer, new or old, reaches the tests that use the layer', () => {
+  assert.deepEqual(reachedBy('image-layers/nvidia/files/usr/lib/clusteros/start-nvidia'), ['nvidia']);
+  assert.deepEqual(reachedBy('image-layers/nvidia/files/usr/lib/new.mjs'), ['nvidia']);
+  for (const name of ['kexec', 'nvidia', 'slurm'])
+    assert.ok(reachedBy('image-layers/base/files/etc/hosts').includes(name), name);
 });
 
 test('a helper reaches the tests that use it, and the manual only the checks of the tree', () => {

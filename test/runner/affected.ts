@@ -7,11 +7,14 @@ import * as path from 'node:path';
 type Tree = ReadonlyMap<string, string | undefined>;
 
 const CODE = /\.(ts|mjs)$/;
+/** What a layer ships is data of its layer.ts, in whatever language. */
+const OF_LAYER = /^(image-layers\/[^/]+)\/files\//;
 const OF_TESTS = /\.test\.ts$|(^|\/)(test|testing)\//;
 /** Programs name these in their hints; only tests read them. */
 const PROSE = /^docs\/|^[^/]+\.md$/;
 /** They read the whole tree. */
-const ALWAYS = /^test\/(lint|layers|docs|docs-install|commands|promises\/surface)\.test\.ts$/;
+const ALWAYS =
+  /^test\/(lint|scripts|literals|layers|docs|docs-install|commands|promises\/surface)\.test\.ts$/;
 /** A path as one text, or as the arguments of path.join. */
 const NAMED = /(?:'[\w.-]+',\s*)*'[\w./-]+\.[a-z\d]+'/g;
 const OF_TYPES = /^(?:import|export) type [^;]*;/gm;
@@ -73,6 +76,8 @@ function namedIn(tree: Tree, file: string): string[] {
 
 /** Code stands for itself. Any other file may be read by the code of the nearest folder that has some. */
 function readersOf(tree: Tree, file: string): string[] {
+  const layer = OF_LAYER.exec(file)?.[1];
+  if (layer !== undefined) return [`${layer}/layer.ts`];
   if (CODE.test(file) || PROSE.test(file)) return [file];
   const code = [...tree.keys()].filter((it) => CODE.test(it));
   for (let folder = path.dirname(file); folder !== '.'; folder = path.dirname(folder)) {

@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { keyOf } from '../../build/cache.ts';
 import { DEVICES, rightsOf, TMPFS } from '../../build/docker/spec.ts';
 import { run } from '../../build/host.ts';
-import { container } from '../../image-layers/container.ts';
+import { container } from '../../image-layers/container/layer.ts';
 import { waitFor } from '../../qemu/wait.ts';
 import type { TestEngine } from '../docker/engine.ts';
 import { ROOT } from '../images.ts';

@@ -8,7 +8,7 @@
 #         (include/uapi/linux/blkpg.h). The kernel reads names only when it reads the whole table, which it refuses while a
 #         partition of the disk is mounted.
 # Who:    first-boot scripts and udev rules that look for a partition by PARTNAME: they work from the second boot on.
-# Ours:   image-layers/state.ts looks for the partition by its number, and asks blkid for the name in the table.
+# Ours:   mount-state of image-layers/base/ looks for the partition by its number, and asks blkid for the name in the table.
 #
 # Needs Debian 12, root and a loop device. Downloads pinned packages into a temporary folder, unpacks them there, installs
 # nothing. Fails when the behaviour is another one.

@@ -6,7 +6,7 @@
 #         forever. Two mpirun side by side in one allocation run one after the other for the same reason.
 # Why:    it reads the version from the seventh letter of what `srun --version` says, after "slurm ". Debian's says
 #         "slurm-wlm 24.11.5", which makes it version 0. PRRTE 3.0.9 looks for the blank.
-# Ours:   plm_slurm_args in /etc/openmpi/prte-mca-params.conf has the option (image-layers/mpi.ts).
+# Ours:   plm_slurm_args in /etc/openmpi/prte-mca-params.conf has the option (image-layers/mpi/).
 #
 # Needs what two-slurm-nodes.sh says. Fails when the behaviour is another one.
 set -euo pipefail

@@ -5,7 +5,7 @@
 # Seen:   at its start it does. After SIGHUP it registers with those of the first start on this disk.
 # Why:    it reads them from /var/spool/slurmd/hwloc_topo_whole.xml, and a start writes that file only if there is none:
 #         its first look at the machine comes before it may write (xcpuinfo.c), and the second finds the file.
-# Ours:   the unit of slurmd removes the file before each start (image-layers/slurm.ts).
+# Ours:   the unit of slurmd removes the file before each start (image-layers/slurm/).
 #
 # Needs what two-slurm-nodes.sh says. Fails when the behaviour is another one.
 set -euo pipefail

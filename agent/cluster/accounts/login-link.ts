@@ -4,7 +4,7 @@ import { lanDomain } from '../../base/config/expose.ts';
 import type { Settings } from '../../base/config/settings.ts';
 import { AgentError } from '../../base/errors.ts';
 
-/** By this the hub tells it from a password: image-layers/jupyterhub-logins.ts. */
+/** By this the hub tells it from a password: image-layers/jupyterhub/files/usr/lib/clusteros/notebooks/clusteros_logins.py. */
 const PREFIX = 'clusteros-link-';
 
 /** The secret of a link, and the digest that the cluster keeps of it. */

@@ -10,7 +10,7 @@ export interface Sessions {
   readonly end: (id: number) => Promise<void>;
 }
 
-/** What the server of a notebook calls its process: image-layers/jupyterhub-jobs.ts. */
+/** What the server of a notebook calls its process: image-layers/jupyterhub/files/usr/lib/clusteros/notebooks/notebook. */
 const NOTEBOOK_PROCESS = 'notebook';
 /** The order in which they end. */
 const TURNS = { session: 1, job: 2, notebook: 3 };

@@ -32,7 +32,7 @@ export interface UnitSpec {
   readonly environment?: Readonly<Record<string, string>>;
   /** Restart when this changes: a digest of the configuration files. */
   readonly configDigest: string;
-  /** It must not outlive an agent that dies: PR_SET_PDEATHSIG. Under systemd, see image-layers/roles.ts. */
+  /** It must not outlive an agent that dies: PR_SET_PDEATHSIG. Under systemd, see image-layers/roles/. */
   readonly boundToAgent?: boolean;
 }
 

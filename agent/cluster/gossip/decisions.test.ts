@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { failed, NO_FAILURES, type RestartState } from '../engine/restart.ts';
 import { keyringHolds, renderKeyring, serfConfig, serfFiles, unitSpec } from './config.ts';
 import { datedMembers } from './members.ts';
-import { renderEnv, renderSerfWrapper } from './operator.ts';
+import { renderEnv } from './operator.ts';
 import { type Observed, planSerf } from './supervise.ts';
 import { member } from './testing/fixtures.ts';
 
@@ -98,6 +98,4 @@ test("the operator's wrapper reads the secret and does not contain it", () => {
     renderEnv(7950, 'abc'),
     /^export SERF_RPC_ADDR=127\.0\.0\.1:7950\nexport SERF_RPC_AUTH=abc\n$/,
   );
-  assert.match(renderSerfWrapper('/run/clusteros'), /env=\/run\/clusteros\/serf\/env/);
-  assert.match(renderSerfWrapper('/run/clusteros'), /exec \/usr\/bin\/serf "\$@"/);
 });

@@ -7,7 +7,7 @@ const LARGEST = 256 * 1024;
 const SHOWN = 8;
 
 /**
- * Print a network-config as a file for netplan, and its mistakes on stderr: image-layers/network.ts.
+ * Print a network-config as a file for netplan, and its mistakes on stderr: image-layers/network/.
  *
  * @throws AgentError `network-config.refused`
  */

@@ -1,4 +1,4 @@
-/** What apply-network-config of the image (image-layers/network.ts) has left for the agent. */
+/** What apply-network-config of the image (image-layers/network/) has left for the agent. */
 import * as path from 'node:path';
 import { files } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';

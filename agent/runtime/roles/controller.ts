@@ -52,7 +52,7 @@ interface RolesController extends Controller {
   isIn(cluster: string | undefined): boolean;
 }
 
-/** systemd ends the agent and its roles 20 s after it asked: see `image-layers/agent.ts`. */
+/** systemd ends the agent and its roles 20 s after it asked: see `image-layers/agent/`. */
 const CLOSE_MS = 15_000;
 const REPLICA_MS = 2_000;
 const REAL_TIME: Time = { nowMs: boottime.sinceBootMs, pause: clock.pause };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { jupyterhub } from '../../../image-layers/jupyterhub.ts';
+import { jupyterhub } from '../../../image-layers/jupyterhub/layer.ts';
 import { DEFAULT_SETTINGS, settingsSchema } from '../../base/config/settings.ts';
 import { PORTS } from '../slurm/config.ts';
 import { renderHubSettings } from './config.ts';

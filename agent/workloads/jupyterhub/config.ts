@@ -1,4 +1,4 @@
-/** What JupyterHub is configured with; the rest is in image-layers/jupyterhub-hub.ts. Pure. */
+/** What JupyterHub is configured with; the rest is in image-layers/jupyterhub/files/usr/lib/clusteros/notebooks/. Pure. */
 import type { Settings } from '../../base/config/settings.ts';
 
 /** 10.42.255.5:8000 */

@@ -3,7 +3,7 @@ import { K3S_COMPONENTS } from '../../base/config/workloads.ts';
 import { serviceAddress } from '../../cluster/mesh/address.ts';
 import type { NodeUnit } from '../../runtime/contract/workload.ts';
 
-/** In an image with the layer `k3s`; see image-layers/k3s-files.ts. */
+/** In an image with the layer `k3s`; see image-layers/k3s/. */
 const FOLDER = '/usr/lib/clusteros/k3s';
 export const K3S = `${FOLDER}/k3s`;
 /** Starts k3s with the data that belong to its membership. */

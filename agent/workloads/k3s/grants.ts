@@ -106,7 +106,7 @@ export const HUB = { name: 'clusteros-notebooks', namespace: ADMIN.namespace };
 
 /**
  * For JupyterHub: pods in one namespace, which are not root, and get nothing of a node but the home directories and the
- * helper that creates them. See image-layers/jupyterhub-pods.ts.
+ * helper that creates them. See image-layers/jupyterhub/files/usr/lib/clusteros/notebooks/clusteros_pods.py.
  */
 export const HUB_GRANT: Grant = {
   holder: HUB,

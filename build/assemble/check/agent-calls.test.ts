@@ -23,7 +23,8 @@ const OF_OTHERS = Object.values({
 
 const SLURM_FILES = [
   'agent/workloads/slurm/**/*.ts',
-  'image-layers/{slurm,jupyterhub-hub,jupyterhub-jobs}.ts',
+  'image-layers/slurm/files/**/*.service',
+  'image-layers/jupyterhub/files/**/{jupyterhub_config.py,clusteros_notebooks.py,notebook_helper.py,notebook}',
 ];
 
 /** Without comments. */

@@ -1,5 +1,5 @@
 /** Refuses a root file system that would not boot or not work as a node, before an image is made of it. It only reads. */
-import { LIVE_FILES } from '../../../image-layers/live.ts';
+import { LIVE_FILES } from '../../../image-layers/live/layer.ts';
 import type { Plan } from '../../definition/plan.ts';
 import { OperatorError } from '../../errors.ts';
 import type { RootTree } from '../root-tree.ts';

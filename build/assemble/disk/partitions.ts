@@ -1,6 +1,6 @@
 /**
  * The partition table: GPT with a BIOS boot partition, an EFI system partition and the root of this image. The first
- * start adds the place for the next root and the state, which takes the rest of the disk: see image-layers/state.ts.
+ * start adds the place for the next root and the state, which takes the rest of the disk: see image-layers/base/state.ts.
  */
 import * as path from 'node:path';
 import { files, run } from '../../host.ts';

@@ -1,6 +1,7 @@
 /** What an engine must know to run the image. Source: OCI image specification, config.md. Pure. */
-import { CONTAINER_INIT } from '../../../image-layers/container.ts';
-import { AGENT_STATE } from '../../../image-layers/state.ts';
+
+import { AGENT_STATE } from '../../../image-layers/base/state.ts';
+import { CONTAINER_INIT } from '../../../image-layers/container/layer.ts';
 import type { Plan } from '../../definition/plan.ts';
 
 interface ConfigInput {

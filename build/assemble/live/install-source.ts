@@ -1,7 +1,7 @@
 /** What the installer writes: see agent/node/installer/image-folder.ts, which reads it. */
 
 import { INSTALL_FILE, type InstallFile } from '../../../agent/node/installer/image-folder.ts';
-import { smallestDisk } from '../../../image-layers/state.ts';
+import { smallestDisk } from '../../../image-layers/base/state.ts';
 import { biosBoot } from '../disk/bios-boot.ts';
 import { bootChain, makeEsp } from '../disk/esp.ts';
 import { GRUB_STUB } from '../disk/grub-config.ts';

@@ -4,7 +4,7 @@
  * stored twice, and the installer verifies exactly what the build made.
  */
 import * as path from 'node:path';
-import { LIVE_FILES } from '../../../image-layers/live.ts';
+import { LIVE_FILES } from '../../../image-layers/live/layer.ts';
 import { files } from '../../host.ts';
 import type { AssembleOptions } from '../options.ts';
 import { writeSquashfs } from '../squashfs/write.ts';

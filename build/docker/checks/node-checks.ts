@@ -1,7 +1,7 @@
 /** What `cluster test` looks at on each node. Nothing here changes the node. */
 
 import { z } from 'zod';
-import { AGENT_STATE } from '../../../image-layers/state.ts';
+import { AGENT_STATE } from '../../../image-layers/base/state.ts';
 import type { RunningNode } from '../cluster.ts';
 import { failedFor, type Outcome } from './outcome.ts';
 import { inside, onNode, othersOf, type Site, saidBy, statusOf } from './site.ts';

@@ -1,5 +1,5 @@
 /** What a machine gets when it becomes a node and keeps its system: the layers of an image, without what starts one. Pure. */
-import { AGENT_PATH } from '../../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../../image-layers/agent/layer.ts';
 import type { BaseName, LayerUser } from '../../../image-layers/layer.ts';
 import { adoptedLayers } from '../../../image-layers/layers.ts';
 import { BASES } from '../../definition/bases.ts';

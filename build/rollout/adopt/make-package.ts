@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { AGENT_PATH } from '../../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../../image-layers/agent/layer.ts';
 import type { BaseName } from '../../../image-layers/layer.ts';
 import type { BuiltAgent } from '../../agent/bundle.ts';
 import { digestOf } from '../../cache/file-digest.ts';

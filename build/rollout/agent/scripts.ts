@@ -1,6 +1,6 @@
 /** What looks at the agent of a node, and what replaces it. The second needs no agent that works. Pure. */
 
-import { AGENT_PATH } from '../../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../../image-layers/agent/layer.ts';
 import { PRINT_STATUS } from '../../docker/agents.ts';
 import { FACT } from '../facts.ts';
 import { ONE_CHANGE, type RemoteProgram, SENT } from '../remote-program.ts';

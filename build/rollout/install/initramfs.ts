@@ -3,7 +3,7 @@
  * machine, and an SSH server by which the rollout watches. Pure.
  */
 import type { SeedFile } from '../../../firstboot/seed.ts';
-import { AGENT_PATH } from '../../../image-layers/agent.ts';
+import { AGENT_PATH } from '../../../image-layers/agent/layer.ts';
 import { KERNEL_COMMAND_LINES } from '../../assemble/disk/grub-config.ts';
 import { initrdArchive } from '../../assemble/live/initrd.ts';
 

@@ -1,7 +1,7 @@
 /** The programs of an installation: for the old system, for the installer and for the node. Pure. */
 
 import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/node/seed/names.ts';
-import { AGENT_STATE } from '../../../image-layers/state.ts';
+import { AGENT_STATE } from '../../../image-layers/base/state.ts';
 import { PRINT_STATUS } from '../../docker/agents.ts';
 import { FACT, FACTS_SCRIPT } from '../facts.ts';
 import { ONE_CHANGE, type RemoteProgram, SENT } from '../remote-program.ts';

@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { K3S_FILES, K3S_FOLDER } from '../../../image-layers/k3s-files.ts';
+import { K3S_FOLDER, k3s } from '../../../image-layers/k3s/layer.ts';
 import { PINNED_NODE } from '../agent-bundle.ts';
 import type { NamespaceOptions } from '../namespaces/cluster.ts';
 
@@ -14,7 +14,7 @@ const TEMPLATE = 'config-v3.toml.tmpl';
 
 /** What an image with the layer `k3s` has below /usr/lib, with the stand-in unless there is a real k3s. */
 export function k3sHosts(): Pick<NamespaceOptions, 'files' | 'containers'> {
-  const scripts = K3S_FILES.filter((file) => file.path.startsWith(K3S_FOLDER));
+  const scripts = k3s.files.filter((file) => file.path.startsWith(K3S_FOLDER));
   const program = REAL_K3S === undefined ? standIn() : real(REAL_K3S);
   return {
     files: [...scripts, { path: `${K3S_FOLDER}/k3s`, mode: 0o755, text: `#!/bin/sh\n${program}` }],

@@ -8,7 +8,7 @@ import { entering, PATH, signal } from './programs.ts';
 
 /** In memory, for the transcript; the file has all. */
 const LINES_KEPT = 2_000;
-/** As systemd allows it: see `image-layers/agent.ts`. */
+/** As systemd allows it: see `image-layers/agent/`. */
 const STOP_LIMIT_MS = 20_000;
 
 export interface AgentRun {

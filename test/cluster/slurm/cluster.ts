@@ -4,7 +4,7 @@ import { USUAL } from '../../../agent/base/config/steps.ts';
 import { type Engine, findEngine } from '../../../build/docker/engine.ts';
 import { findImage } from '../../../build/docker/image.ts';
 import { containerName, LABELS } from '../../../build/docker/spec.ts';
-import { AGENT_STATE } from '../../../image-layers/state.ts';
+import { AGENT_STATE } from '../../../image-layers/base/state.ts';
 import { testEngine } from '../../docker/engine.ts';
 import { type TestImage, testImage } from '../../images.ts';
 import { createDockerCluster, type DockerCluster } from '../docker/cluster.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ANNOUNCE } from '../../../agent/workloads/gateway/lan-address.ts';
-import { gateway } from '../../../image-layers/gateway.ts';
+import { gateway } from '../../../image-layers/gateway/layer.ts';
 import { asHost, bitsOf } from '../../../settings/ip-address.ts';
 import { formCluster, newKey, settled } from '../../cluster/forming.ts';
 import { holderOf } from '../../cluster/leadership.ts';

@@ -37,7 +37,7 @@ interface RestoreDeps {
 
 /**
  * Begin the one Kubernetes again on this node, from a snapshot. It gets a new seat, and so does every other server: all of
- * them set their database aside (see `start` in image-layers/k3s-files.ts), and the others join once this one answers.
+ * them set their database aside (see `start` in image-layers/k3s/), and the others join once this one answers.
  *
  * @throws AgentError `k3s.`..., `etcd.`..., and of the disk; nothing has changed then
  */
@@ -84,7 +84,7 @@ export async function restore(deps: RestoreDeps, { snapshot, force = false }: Re
   };
 }
 
-/** See `start` in image-layers/k3s-files.ts. */
+/** See `start` in image-layers/k3s/. */
 const OWN = 'own';
 
 type Refusal = readonly [code: string, message: string, fix: string];

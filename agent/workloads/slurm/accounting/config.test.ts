@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { accounting } from '../../../../image-layers/accounting.ts';
+import { accounting } from '../../../../image-layers/accounting/layer.ts';
 import { DEFAULT_SETTINGS } from '../../../base/config/settings.ts';
 import type { View } from '../../../cluster/engine/controller.ts';
 import type { Resources } from '../../../cluster/engine/resources.ts';

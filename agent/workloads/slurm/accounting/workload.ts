@@ -15,7 +15,7 @@ import {
   renderSlurmdbdConf,
 } from './config.ts';
 
-/** There while the database reads its dump and its logs, and for a minute more; see image-layers/accounting.ts. */
+/** There while the database reads its dump and its logs, and for a minute more; see image-layers/accounting/. */
 const STARTING = '/run/mysqld/starting';
 export const DATABASE_UNIT = 'role-slurm-database';
 const LOOK_MS = 10_000;

@@ -8,7 +8,7 @@ const GRAPHICS = '/sys/class/drm';
 /** What sysfs says that its files have. */
 const PAGE_BYTES = 4096;
 
-/** A copy of /proc/cpuinfo, which the agent's unit hides: see image-layers/slurm.ts. */
+/** A copy of /proc/cpuinfo, which the agent's unit hides: see image-layers/slurm/. */
 const CPU_INFO = '/run/clusteros/cpuinfo';
 /** A page for each of the 8192 processors that Linux supports. */
 const CPU_INFO_BYTES = 8192 * PAGE_BYTES;

@@ -4,7 +4,7 @@ import { files } from '../../../base/host.ts';
 import { clusterSubkey } from '../../../node/identity/keys.ts';
 import type { NodeContext, NodeWorkload } from '../../../runtime/contract/workload.ts';
 
-/** Where its unit puts the key for munged alone; see image-layers/slurm.ts. */
+/** Where its unit puts the key for munged alone; see image-layers/slurm/. */
 const OWN = '/run/munge';
 
 /** Of the munged that runs here. */

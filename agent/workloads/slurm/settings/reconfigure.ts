@@ -4,7 +4,7 @@ import { files, programs } from '../../../base/host.ts';
 import type { Paths } from '../../../base/paths.ts';
 import { configFile, configFolder } from '../programs.ts';
 
-/** As systemd knows the controller; see image-layers/slurm.ts. */
+/** As systemd knows the controller; see image-layers/slurm/. */
 const UNIT = 'clusteros-role-slurm-controller.service';
 const LIMIT_MS = 30_000;
 
