@@ -229,12 +229,16 @@ export function aptFailed(output, packages) {
     });
   }
   if (/Unable to locate package|has no installation candidate/.test(output)) {
-    return new SetupError('apt does not know all packages', {
+    return new SetupError('apt cannot find some of the packages', {
       evidence,
       fix: `enable the component main (on Ubuntu also universe), then: apt-get install ${packages.join(' ')}`,
     });
   }
-  return new SetupError('apt-get failed', { evidence, fix: 'see the reason above', exitCode: 6 });
+  return new SetupError('apt-get failed', {
+    evidence,
+    fix: 'fix the error above, then rerun the command',
+    exitCode: 6,
+  });
 }
 
 function aptEnvironment() {

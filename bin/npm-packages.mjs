@@ -169,7 +169,11 @@ export function npmFailed(output) {
   if (/ENOSPC|EDQUOT/.test(output)) {
     return new SetupError('no space left for node_modules', { evidence, fix: 'free 500 MB', exitCode: 5 });
   }
-  return new SetupError('npm ci failed', { evidence, fix: 'see the reason above', exitCode: 6 });
+  return new SetupError('npm ci failed', {
+    evidence,
+    fix: 'fix the error above, then rerun the command',
+    exitCode: 6,
+  });
 }
 
 /**
@@ -193,8 +197,8 @@ async function takeLock(folder) {
     const owner = Number(readOr(ownerFile, ''));
     if (owner > 0 && !fs.existsSync(`/proc/${owner}`)) fs.rmSync(folder, { recursive: true, force: true });
     if (performance.now() > deadline) {
-      throw new SetupError(`another set-up (process ${owner}) holds ${folder}`, {
-        fix: `wait for it, or remove ${folder} when no set-up is running`,
+      throw new SetupError(`another setup (process ${owner}) holds ${folder}`, {
+        fix: `wait for it, or remove ${folder} when no setup is running`,
       });
     }
     await new Promise((resolve) => setTimeout(resolve, 200));

@@ -7,5 +7,5 @@ import { runMain } from './setup-error.mjs';
 await runMain(async () => {
   const npm = await ensureNpmPackages();
   const programs = ensureHostPrograms();
-  if (npm || programs.length > 0) process.stderr.write('clusteros: the set-up is complete\n');
+  if (npm || programs.length > 0) process.stderr.write('clusteros: setup complete\n');
 });

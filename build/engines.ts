@@ -87,6 +87,8 @@ function noPacker(): OperatorError {
     code: 'packer.missing',
     exit: 'missing',
     message: '--engine=packer needs Packer, which is not installed',
-    fix: 'sudo apt-get install packer (only Debian 12 has it; else download it from HashiCorp), or omit --engine: the direct engine builds the same packages and files',
+    fix:
+      'run sudo apt-get install packer (only Debian 12 has it; else download it from HashiCorp), or omit ' +
+      '--engine: the direct engine builds the same packages and files',
   });
 }

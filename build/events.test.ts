@@ -53,10 +53,10 @@ test('frequent progress reports are throttled', async () => {
 test('the last report before a long step is not lost to the throttle', { timeout: 60_000 }, async () => {
   const { events, progress } = recorder(20);
   await progress.step('packages', async (report) => {
-    for (const detail of ['running a hook', 'unpacking htop', 'making the initramfs']) report(detail);
-    while (events.at(-1).detail !== 'making the initramfs') await delay(5);
+    for (const detail of ['running a hook', 'unpacking htop', 'building the initramfs']) report(detail);
+    while (events.at(-1).detail !== 'building the initramfs') await delay(5);
   });
-  assert.equal(events.filter(({ detail }) => detail === 'making the initramfs').length, 1);
+  assert.equal(events.filter(({ detail }) => detail === 'building the initramfs').length, 1);
 });
 
 test('a failing stage emits an event, and its error is passed on unchanged', async () => {

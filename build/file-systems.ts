@@ -32,12 +32,12 @@ const NAMES: Readonly<Record<string, string>> = {
   ntfs: 'NTFS',
   ntfs3: 'NTFS',
   fuseblk: 'NTFS or exFAT (fuseblk)',
-  '9p': 'a drive of Windows in WSL, or a shared folder (9p)',
-  drvfs: 'a drive of Windows in WSL (drvfs)',
-  cifs: 'a share of Windows (cifs)',
-  smb3: 'a share of Windows (smb3)',
-  vboxsf: 'a shared folder of VirtualBox (vboxsf)',
-  'fuse.vmhgfs-fuse': 'a shared folder of VMware (vmhgfs)',
+  '9p': 'a Windows drive in WSL, or a shared folder (9p)',
+  drvfs: 'a Windows drive in WSL (drvfs)',
+  cifs: 'a Windows share (cifs)',
+  smb3: 'a Windows share (smb3)',
+  vboxsf: 'a VirtualBox shared folder (vboxsf)',
+  'fuse.vmhgfs-fuse': 'a VMware shared folder (vmhgfs)',
 };
 
 export function fileSystemName(kind: string): string {
@@ -51,4 +51,5 @@ export function isModeless(kind: string): boolean {
 
 /** What to do where a secret's mode cannot be kept. */
 export const MODELESS_FIX =
-  'use a folder on a Linux file system, such as your home folder (in WSL: below ~, not below /mnt/c); or mount this one for its owner alone, with the option umask=077';
+  'use a folder on a Linux file system, such as your home folder (in WSL: below ~, not below /mnt/c); or mount ' +
+  'this one with umask=077';

@@ -55,7 +55,7 @@ test('another file than expected is refused, and is not kept', async (t) => {
   await assert.rejects(find(wanted(url)), {
     code: 'download.digest',
     exit: 'untrusted',
-    message: /not the file that k3s\.binary must be/,
+    message: /not the expected file for k3s\.binary/,
     evidence: `sha256   ${sha256('another program')}\nexpected ${EXPECTED.sha256}, by the release v1`,
     fix: /^set k3s\.binary to the right file.*correct k3s\.version and k3s\.sha256/,
   });

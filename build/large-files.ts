@@ -82,8 +82,8 @@ export async function assertUnchanged(found: readonly FoundFile[]): Promise<void
     throw new OperatorError({
       code: 'file.changed',
       exit: 'storage',
-      message: `${file} (${setting}) has changed during the build`,
-      fix: 'build again when it is complete',
+      message: `${file} (${setting}) changed during the build`,
+      fix: 'wait until the file is complete, then rebuild',
     });
   }
 }
@@ -126,7 +126,7 @@ async function wrongFile(
   return new OperatorError({
     code: 'download.digest',
     exit: 'untrusted',
-    message: `${source} is not the file that ${setting} must be: its SHA-256 differs`,
+    message: `checksum mismatch: ${source} is not the expected file for ${setting}`,
     evidence: digests,
     fix: `set ${setting} to the right file; or, if this one is right, correct k3s.version and k3s.sha256`,
   });

@@ -96,7 +96,7 @@ export function inTheWay(found: readonly string[], { what, force, ours }: Intent
     code: 'output.exists',
     message: `refusing to replace ${many ? `${found.length} files` : first} with ${what}: clusteros-build did not write ${them}${changed}`,
     evidence: many ? found.join('\n') : undefined,
-    fix: `choose another place, or move ${them} away${forced}`,
+    fix: `choose another path, or move ${them} away${forced}`,
   });
 }
 
@@ -111,7 +111,7 @@ async function assertPlace(file: string, { what }: Intent): Promise<void> {
       code: 'output.place',
       exit: 'storage',
       message: `${file} would be a file in memory: /dev is for devices${standing === 'nothing' ? ', and there is none with this name' : ''}`,
-      fix: `choose a place on a disk; for a stick, plug it in and run: ${COMMAND} flash`,
+      fix: `choose a path on a disk; for a stick, plug it in and run: ${COMMAND} flash`,
     });
   }
   if (!isOfTheKernel(kind)) return;
@@ -119,7 +119,7 @@ async function assertPlace(file: string, { what }: Intent): Promise<void> {
     code: 'output.place',
     exit: 'storage',
     message: `${what} cannot be written to ${file}: ${fileSystemName(kind)} shows the kernel's state and cannot store files`,
-    fix: 'choose a place on a disk, such as your home folder',
+    fix: 'choose a path on a disk, such as your home folder',
   });
 }
 

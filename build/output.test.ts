@@ -135,7 +135,7 @@ test('an impossible output folder is one clear error before any work', async (t)
     await assert.rejects(withOutputFolder(place, use), (error) => {
       assert.ok(error instanceof OperatorError);
       assert.deepEqual([error.code, error.exit], ['file.unwritable', 'storage']);
-      assert.match(describeError(error), new RegExp(`^clusteros: cannot make the folder ${place}`));
+      assert.match(describeError(error), new RegExp(`^clusteros: cannot create the folder ${place}`));
       return true;
     });
   }

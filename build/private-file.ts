@@ -14,6 +14,6 @@ export async function assertPrivate(file: string, what: string, code: string): P
   throw new OperatorError({
     code,
     message: `${what} ${file} is readable by others (mode ${mode.toString(8)})${isModeless(kind) ? `: ${fileSystemName(kind)} does not store permissions` : ''}`,
-    fix: isModeless(kind) ? `move it: ${MODELESS_FIX}` : pasteable(['chmod', '600', file]),
+    fix: isModeless(kind) ? `move it: ${MODELESS_FIX}` : `run: ${pasteable(['chmod', '600', file])}`,
   });
 }

@@ -6,7 +6,7 @@ import { readText } from '../settings/text.ts';
 const IN_TEXT: readonly (readonly [RegExp, string])[] = [
   [/-{4,5} ?BEGIN [A-Z0-9 ]*PRIVATE KEY/, 'a private key'],
   [/\bAGE-(SECRET-KEY|PLUGIN)(-[A-Z0-9]+)*-1[A-Z0-9]{16}/i, 'an age identity'],
-  [/^PuTTY-User-Key-File-\d/m, 'a private key of PuTTY'],
+  [/^PuTTY-User-Key-File-\d/m, 'a PuTTY private key'],
   // base64 of minisign's algorithm, and of the passphrase's kind: none or scrypt.
   [/^RW(QAAEIy|RTY0Iy)[A-Za-z0-9+/]{40}/m, 'a secret signing key (minisign)'],
   [
@@ -14,10 +14,10 @@ const IN_TEXT: readonly (readonly [RegExp, string])[] = [
     'a file of password hashes',
   ],
   [/^[\w.@-]+:(\$(apr1|2[abxy]|5|6|y)\$|\{SHA\})\S+$/m, 'a file of password hashes'],
-  [/^-----BEGIN OpenVPN Static key/m, 'a static key of OpenVPN'],
-  [/^\s*\[client\.[\w.-]+\][^[]*?^\s*key\s*=\s*[A-Za-z0-9+/]{38}==/m, 'a keyring of Ceph'],
-  [/^\s*secret\s+"[A-Za-z0-9+/]{16,}={0,2}"\s*;/m, 'a key of a name server'],
-  [/^\s*(wpa-)?psk\s*=\s*["']?[^\s#"']{8,}/im, 'a password of a wireless network'],
+  [/^-----BEGIN OpenVPN Static key/m, 'an OpenVPN static key'],
+  [/^\s*\[client\.[\w.-]+\][^[]*?^\s*key\s*=\s*[A-Za-z0-9+/]{38}==/m, 'a Ceph keyring'],
+  [/^\s*secret\s+"[A-Za-z0-9+/]{16,}={0,2}"\s*;/m, 'a DNS server key'],
+  [/^\s*(wpa-)?psk\s*=\s*["']?[^\s#"']{8,}/im, 'a Wi-Fi password'],
   [/^\s*(machine\s+\S+|default)\s(?:(?!machine\s)[\s\S]){0,300}?\bpassword\s+\S/m, 'a file of credentials'],
   [/^[^\s:#]+:(\d{2,5}|\*):[a-z*][\w*-]*:[^\s:]+:[^\s:]+$/im, 'a file of credentials'],
   [/"auth"\s*:\s*"[A-Za-z0-9+/]{8,}={0,2}"/, 'a file of credentials'],
@@ -25,10 +25,10 @@ const IN_TEXT: readonly (readonly [RegExp, string])[] = [
   // What services call their own, so that scanners find it.
   [
     /\b(gh[opusr]_\w{36}|github_pat_\w{22}|glpat-[\w-]{20}|npm_\w{36}|hvs\.[\w-]{24}|tskey-[a-z]+-\w{8}|xox[abp]-[\w-]{20}|K10[0-9a-f]{64}::\S)/,
-    'a token of a service',
+    'a service token',
   ],
   [/\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]{10,}/, 'a token (JWT)'],
-  [/^\s*(PrivateKey|PresharedKey)\s*=\s*[A-Za-z0-9+/]{43}=/im, 'a key of WireGuard'],
+  [/^\s*(PrivateKey|PresharedKey)\s*=\s*[A-Za-z0-9+/]{43}=/im, 'a WireGuard key'],
   [/"d"\s*:\s*"[\w-]{20,}"/, 'a private key (JWK)'],
 ];
 
@@ -60,13 +60,13 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/(^|\/)cluster\.key$/, 'a cluster key'],
   [/(^|\/)cluster\.token$/, 'an enrolment token'],
   [/(^|\/)(clusteros-sign|minisign)\.key$/, 'a secret signing key'],
-  [/(^|\/)munge\.key$/, 'the key of MUNGE'],
+  [/(^|\/)munge\.key$/, 'a MUNGE key'],
   [/(^|\/)etc\/g?shadow-?$/, 'the password hashes of a machine'],
   [/(^|\/)(g?shadow(-|\.(bak|old|orig))?|opasswd|smbpasswd|\.?htpasswd)$/, 'a file of password hashes'],
-  [/(^|\/)ssh_host_\w+_key$/, 'a host key of SSH'],
-  [/(^|\/)id_(rsa|dsa|ecdsa|ed25519)([\w-]*)$/, 'a private key of SSH'],
+  [/(^|\/)ssh_host_\w+_key$/, 'an SSH host key'],
+  [/(^|\/)id_(rsa|dsa|ecdsa|ed25519)([\w-]*)$/, 'an SSH private key'],
   [/(^|\/)clusteros\/identity\.json$/, "a node's identity"],
-  [/(^|\/)etc\/wireguard\/[^/]+\.conf$/, 'a configuration of WireGuard with its key'],
+  [/(^|\/)etc\/wireguard\/[^/]+\.conf$/, 'a WireGuard configuration with its key'],
   [
     /(^|\/)([^/]+\.keytab|\.pgpass|pgpass\.conf|[._]netrc|\.git-credentials|\.my\.cnf)$/,
     'a file of credentials',
@@ -74,8 +74,8 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/(^|\/)(\.vault[-_]\w+|(chap|pap|ipsec)[-.]secrets|rclone\.conf)$/, 'a file of credentials'],
   [/(^|\/)(\.aws\/credentials|\.docker\/config\.json|\.kube\/config|k3s\.yaml)$/, 'a file of credentials'],
   [/(^|\/)apt\/auth\.conf(\.d\/[^/]+)?$/, 'a file of credentials'],
-  [/(^|\/)(corosync\/authkey|rndc\.key|jwt_hs256\.key|slurm\.key)$/, 'a key that daemons share'],
-  [/(^|\/)ceph\/[^/]+\.keyring$/, 'a keyring of Ceph'],
+  [/(^|\/)(corosync\/authkey|rndc\.key|jwt_hs256\.key|slurm\.key)$/, 'a shared daemon key'],
+  [/(^|\/)ceph\/[^/]+\.keyring$/, 'a Ceph keyring'],
   [/(^|\/)(ssl\/private|pki\/private|private-keys-v1\.d)\/[^/]+$/, 'a private key'],
 ];
 

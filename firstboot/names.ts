@@ -12,11 +12,13 @@ export function hostNameMistake(name: string): string | undefined {
   const inCluster = resolveNames([{ id: '0', name: nodeName(undefined, name, undefined) }], {}).get('0');
   return inCluster === name
     ? undefined
-    : 'expected another host name: many machines have this one, so the node would choose its own';
+    : 'expected another host name: this one is generic, so the node would replace it';
 }
 
 /** @param name matches {@link USER_NAME} */
 export function userMistake(name: string): string | undefined {
   if (name === 'root') return 'expected a user other than root';
-  return isSystemUser(name) ? 'expected another name: a program of the image has this account' : undefined;
+  return isSystemUser(name)
+    ? 'expected another name: the image uses this one for a system account'
+    : undefined;
 }

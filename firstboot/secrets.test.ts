@@ -19,7 +19,7 @@ test('a private cluster key is read', async () => {
 test('a cluster key that others can read is refused, with a fix', async () => {
   for (const mode of [0o640, 0o604, 0o660, 0o644]) {
     await files.writeAtomic(file, key, mode);
-    await assert.rejects(readClusterKey(file), { code: 'key.mode', fix: `chmod 600 ${file}` });
+    await assert.rejects(readClusterKey(file), { code: 'key.mode', fix: `run: chmod 600 ${file}` });
   }
 });
 

@@ -15,7 +15,7 @@ export async function readClusterKey(file: string): Promise<string> {
   if (status === undefined || !status.isFile()) {
     throw new OperatorError({
       code: 'key.missing',
-      message: `there is no cluster key ${file}`,
+      message: `cluster key ${file} not found`,
       fix: `create one with ${COMMAND} init, pass another with --key, or omit it with --no-key`,
     });
   }
@@ -39,7 +39,7 @@ export async function readJoinToken(file: string): Promise<string> {
   if (status === undefined || !status.isFile()) {
     throw new OperatorError({
       code: 'token.missing',
-      message: `there is no enrolment token ${file}`,
+      message: `enrolment token ${file} not found`,
       fix: 'create one on a member: sudo node-agent token create > FILE',
     });
   }
@@ -67,12 +67,12 @@ const LARGEST_KEY_FILE = 1024 * 1024;
 export async function readPublicKeys(file: string): Promise<KeyFile> {
   if ('key' in readPublicKey(file)) throw noKeyFile(file, '--ssh-key takes a file, not the key itself');
   const status = await files.statOrUndefined(file);
-  if (status === undefined) throw noKeyFile(file, `there is no SSH key file ${file}`);
+  if (status === undefined) throw noKeyFile(file, `SSH key file ${file} not found`);
   if (status.isDirectory()) throw noKeyFile(file, `${file} is a folder, not a file with public SSH keys`);
   const { size } = status;
   const wrong = (text: string) => ({ keys: [], certificates: [], mistakes: [{ line: 1, text }] });
   if (size > LARGEST_KEY_FILE) return wrong('the file is too large for public keys');
   const found = readKeyFile(await files.readBytes(file));
   const { keys, certificates, mistakes } = found;
-  return keys.length + certificates.length + mistakes.length > 0 ? found : wrong('there is no SSH key in it');
+  return keys.length + certificates.length + mistakes.length > 0 ? found : wrong('it contains no SSH key');
 }

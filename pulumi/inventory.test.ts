@@ -36,5 +36,5 @@ machines:
     },
   });
   writeFileSync(at('machines.known_hosts'), `${known[0]}\n`);
-  await assert.rejects(machinesIn(at('machines.yaml')), /has no host key of .*rollout check/);
+  await assert.rejects(machinesIn(at('machines.yaml')), /has no host key for .*rollout check/);
 });

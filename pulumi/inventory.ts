@@ -62,6 +62,6 @@ async function storedKey(name: string, knownHosts: string, file: string): Promis
   const line = stdout.split('\n').find((each) => each !== '' && !each.startsWith('#'));
   if (line !== undefined) return line.split(' ').slice(1, 3).join(' ');
   throw new pulumi.RunError(
-    `${knownHosts} has no host key of ${name}; to store it, run: ${COMMAND} rollout check --inventory ${file}`,
+    `${knownHosts} has no host key for ${name}; to store it, run: ${COMMAND} rollout check --inventory ${file}`,
   );
 }

@@ -15,7 +15,7 @@ export async function makeOverlay(image: string, overlay: string, bytes?: number
     throw new OperatorError({
       code: 'image.missing',
       exit: 'missing',
-      message: `there is no image ${image}`,
+      message: `image ${image} not found`,
       fix: `run: ${COMMAND} image`,
     });
   }

@@ -20,7 +20,7 @@ export async function listenAt(path: string): Promise<Rendezvous> {
     throw new OperatorError({
       code: 'qemu.socket',
       exit: 'storage',
-      message: `the path of a socket is longer than the system allows: ${path}`,
+      message: `the socket path is too long: ${path}`,
       fix: 'set TMPDIR to a shorter folder, such as /tmp',
     });
   }

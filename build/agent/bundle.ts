@@ -61,7 +61,7 @@ export async function buildAgent(options: BuildAgentOptions): Promise<BuiltAgent
   if (present !== undefined) return { ...present, components };
   if (signal?.aborted) throw interrupted();
   const entry = await cache.store('agent', key, async (work) => {
-    onProgress('making the single executable');
+    onProgress('building the executable');
     await assertRecorded(node.file, release.binaries[arch].sha256);
     await makeExecutable(work, source, arch, node.file, signal);
   });

@@ -66,7 +66,7 @@ async function bundleIn(tree: LockedTree, version: string): Promise<Bundle> {
     throw new OperatorError({
       code: 'agent.bundle',
       exit: 'internal',
-      message: "the agent's sources cannot be bundled",
+      message: "cannot bundle the agent's sources",
       evidence: formatMessagesSync(errors, { kind: 'error', color: false }).join('\n'),
       cause,
     });

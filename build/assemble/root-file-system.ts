@@ -42,8 +42,10 @@ export function assertRoom(root: RootTree, { rootBytes }: Pick<Plan, 'rootBytes'
   if (needed <= rootBytes) return;
   throw new OperatorError({
     code: 'disk.too-small',
-    message: `disk.root is ${humanSize(rootBytes)}, and the system needs ${humanSize(needed)}: its files, and half as much for the next image`,
-    fix: 'raise disk.root in the definition, and disk.size if it is too small then',
+    message:
+      `disk.root is ${humanSize(rootBytes)}, but the system needs ${humanSize(needed)}: its files plus 50% ` +
+      'headroom for the next image',
+    fix: 'raise disk.root in the definition, and disk.size if necessary',
   });
 }
 

@@ -24,8 +24,10 @@ export function noImage(context: Context): OperatorError {
   return new OperatorError({
     code: 'image.missing',
     exit: 'missing',
-    message: `there is no image in ${path.resolve(OUTPUT_FOLDER)}`,
-    fix: `name one with --image, or build one: ${commandFor(context.globals().definition, 'image', '--target', 'qcow2')}`,
+    message: `no image found in ${path.resolve(OUTPUT_FOLDER)}`,
+    fix:
+      'pass one with --image, or build one: ' +
+      `${commandFor(context.globals().definition, 'image', '--target', 'qcow2')}`,
   });
 }
 
@@ -35,7 +37,9 @@ export function withWayOn(error: unknown, memoryMiB: number, words?: readonly st
   const { code, exit, message, evidence } = error;
   const isShort = /out of memory|deadlocked on memory|oom-kill/i.test(`${message}\n${evidence}`);
   const fix = isShort
-    ? `the machine ran out of memory: ${commandAgain({ '--memory': String(Math.max(1024, memoryMiB * 2)) }, words)}`
-    : `watch it start on its console: ${commandAgain({ '--run': undefined, '--json': false, '--console': true }, words)}`;
+    ? 'the machine ran out of memory; run: ' +
+      `${commandAgain({ '--memory': String(Math.max(1024, memoryMiB * 2)) }, words)}`
+    : 'watch it boot on the serial console: ' +
+      `${commandAgain({ '--run': undefined, '--json': false, '--console': true }, words)}`;
   return new OperatorError({ code, exit, message, evidence, fix, cause: error });
 }

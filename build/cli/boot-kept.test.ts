@@ -60,7 +60,7 @@ test('an image that was built again with other bytes is refused, with the same o
   await files.writeAtomic(image, Buffer.alloc(4096, 2));
   await assert.rejects(again(), { code: 'boot.image-changed', message: /was replaced/ });
   await files.remove(image);
-  await assert.rejects(again(), { code: 'boot.image-changed', message: /is gone/ });
+  await assert.rejects(again(), { code: 'boot.image-changed', message: /is missing/ });
 });
 
 test('Secure Boot does not start with the variables of plain UEFI', { skip }, async (t) => {

@@ -62,9 +62,11 @@ export async function readKept(folder: string): Promise<Kept | undefined> {
   throw new OperatorError({
     code: 'boot.image-changed',
     exit: 'missing',
-    message: `the disks in ${folder} hold only their changes to ${image}, which ${mark === undefined ? 'is gone' : 'was replaced by another image'}`,
+    message:
+      `the disks in ${folder} are overlays of ${image}, which ` +
+      `${mark === undefined ? 'is missing' : 'was replaced by another image'}`,
     evidence: record && `its sha256 was ${record.sha256}`,
-    fix: `put that image back, or start new machines: ${commandAgain({ '--keep': await unusedBeside(folder) })}`,
+    fix: `restore that image, or start new machines: ${commandAgain({ '--keep': await unusedBeside(folder) })}`,
   });
 }
 
@@ -113,14 +115,15 @@ export async function resume(folder: string, kept: Kept | undefined, wish: Wish)
     wish.image !== undefined && wish.image !== image && `the image ${image}, not ${wish.image}`,
     held.key !== now.key && `the cluster key ${held.key}, not ${now.key}`,
     held.userData !== now.userData &&
-      `the user (${held.user}), SSH keys, name and time zone of their first start`,
+      `the user (${held.user}), SSH keys, name and time zone from their first boot`,
   ].filter((it) => it !== false);
   const notes = [
     ...unchanged.map((what) => `the machines in ${folder} keep ${what}`),
     unchanged.length > 0 && `for new machines: ${commandAgain({ '--keep': await unusedBeside(folder) })}`,
     resets && `the firmware variables of ${before.uefi} were reset for ${uefi}`,
     wish.nodes < count &&
-      `only ${wish.nodes} of the ${count} kept machines start, perhaps without a quorum; for all: ${commandAgain({ '--nodes': String(count) })}`,
+      `only ${wish.nodes} of the ${count} saved machines start, which may not be a quorum; to start all: ` +
+        `${commandAgain({ '--nodes': String(count) })}`,
   ];
   return { user: held.user, notes: notes.filter((it) => it !== false) };
 }

@@ -12,9 +12,9 @@ const sinfo =
 
 test('boot --run waits for the agent, the cluster, SLURM and each of its nodes', async () => {
   const running = status('ready', 'running');
-  assert.equal(await awaited(undefined, 2, sinfo(1)), 'the node agent starts');
+  assert.equal(await awaited(undefined, 2, sinfo(1)), 'the node agent is starting');
   assert.equal(await awaited(status('waiting'), 2, sinfo(1)), 'the node is waiting');
-  assert.equal(await awaited(status('ready', 'waiting'), 2, sinfo(1)), 'SLURM starts');
+  assert.equal(await awaited(status('ready', 'waiting'), 2, sinfo(1)), 'SLURM is starting');
   assert.equal(await awaited(status('ready'), 2, sinfo(1)), 'SLURM has 0 of 2 nodes');
   // A node is listed once for each of its partitions.
   assert.equal(await awaited(running, 2, sinfo(0, 'n1\nn1\n')), 'SLURM has 1 of 2 nodes');
@@ -29,7 +29,7 @@ test('boot --run does not wait for SLURM where there is none', async () => {
 test('boot --run outlasts a failure that the agent repairs, and names one that stays', async () => {
   const broken = { ...status('failed'), conditions: [{ state: 'failed', summary: 'etcd ended' }] };
   assert.equal(await awaited(broken, 1, sinfo(1)), 'the node is failed');
-  assert.equal(await awaited(status('ready', 'failed'), 1, sinfo(1)), 'SLURM starts');
+  assert.equal(await awaited(status('ready', 'failed'), 1, sinfo(1)), 'SLURM is starting');
   const isHopeless = createPatience(100);
   assert.equal(isHopeless(broken, 0), undefined);
   assert.equal(isHopeless(status('ready', 'waiting'), 90), undefined);

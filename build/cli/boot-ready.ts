@@ -1,4 +1,5 @@
 /** systemd is up long before the cluster is: `boot --run` waits until a job would be taken. */
+import { count } from '../../agent/base/plural.ts';
 import { bootLimitMs } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';
 import { waitFor } from '../../qemu/wait.ts';
@@ -26,7 +27,7 @@ export async function waitForCluster(context: Context, machine: Machine, nodes: 
   const { signal, note } = context;
   const { node } = await loadDefinition(context.globals().definition);
   const expect = node.consensus?.expect ?? 1;
-  if (2 * nodes <= expect) return note(`no cluster begins with ${nodes} of ${expect} expected nodes`);
+  if (2 * nodes <= expect) return note(`the cluster cannot form with ${nodes} of ${expect} expected nodes`);
   const { accel } = machine.spec;
   const ask = (argv: readonly string[]) => machine.guest.run(argv, { timeoutMs: ANSWER_LIMIT_MS });
   let told = '';
@@ -83,13 +84,13 @@ export async function awaited(
   nodes: number,
   sinfo: Sinfo,
 ): Promise<string | undefined> {
-  if (status === undefined) return 'the node agent starts';
+  if (status === undefined) return 'the node agent is starting';
   if (status.state !== 'ready') return `the node is ${status.state}`;
   const jobs = status.workloads?.find(({ name }) => name === 'slurm-node')?.state;
   if (jobs === 'unwanted') return undefined;
-  if (jobs === 'waiting' || jobs === 'failed') return 'SLURM starts';
+  if (jobs === 'waiting' || jobs === 'failed') return 'SLURM is starting';
   const { exitCode, stdout } = await sinfo();
   if (exitCode === NOT_INSTALLED) return undefined;
   const known = exitCode === 0 ? new Set(stdout.split('\n').filter(Boolean)).size : 0;
-  return known >= nodes ? undefined : `SLURM has ${known} of ${nodes} nodes`;
+  return known >= nodes ? undefined : `SLURM has ${known} of ${count(nodes, 'node')}`;
 }

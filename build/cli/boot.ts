@@ -56,22 +56,22 @@ export const registerBoot: Register = (program, context) => {
     .addOption(
       new Option(
         '--run <command>',
-        'run it on the first machine instead of a shell; boot fails if it does',
+        'run this command on the first machine instead of a shell, and fail if it fails',
       ).conflicts('console'),
     )
-    .option('--console', 'open the serial console instead of SSH; Ctrl-] leaves it')
+    .option('--console', 'open the serial console instead of SSH; Ctrl-] exits')
     .addOption(
       new Option('--firmware <kind>', 'firmware of the machines').choices(FIRMWARE_KINDS).default('bios'),
     )
     .option('--image <file>', `the image (default: the newest in ${OUTPUT_FOLDER}/)`)
-    .option('--memory <MiB>', 'memory of each machine', wholeNumber, 1024)
-    .option('--cpus <n>', 'processors of each machine (default: 2, and 1 under emulation)', wholeNumber)
+    .option('--memory <MiB>', 'memory per machine', wholeNumber, 1024)
+    .option('--cpus <n>', 'CPUs per machine (default: 2, or 1 under emulation)', wholeNumber)
     .option('--keep <folder>', 'keep disks, keys and console logs in this folder; pass it again to resume')
     .addHelpText(
       'after',
       `
-Without a terminal, or with --json, the machines run until Ctrl-C. The image is never changed: what
-the machines write is discarded at the end, unless --keep is given.
+Without a terminal, or with --json, the machines run until Ctrl-C. The image is never changed: the
+machines' writes are discarded on exit, unless --keep is given.
 
 Examples:
   ${COMMAND} boot
@@ -130,13 +130,13 @@ async function boot(context: Context, flags: BootFlags): Promise<void> {
 /** Disks, keys and a seed go there, under common names. @throws OperatorError `output.exists` */
 async function checkedKeep(named: string): Promise<string> {
   const folder = path.resolve(named);
-  await assertMayFill(folder, { what: 'what boot keeps' });
+  await assertMayFill(folder, { what: 'the saved machine state' });
   const names = (await files.listFolder(folder)).filter((name) => name !== '.gitignore');
   if (names.length === 0 || names.includes(SHELL_KEY)) return folder;
   throw new OperatorError({
     code: 'output.exists',
     message: `${folder} holds files that boot did not create, such as ${names[0]}`,
-    fix: 'name an empty or new folder, or one that boot --keep created',
+    fix: 'pass a new or empty folder, or one that boot --keep created',
   });
 }
 
@@ -155,7 +155,7 @@ async function use(
   const { json } = context.globals();
   const terminal = { input: process.stdin, output: process.stdout };
   if (flags.console && !json) {
-    context.note('serial console of n1; Ctrl-] leaves it and stops the machines');
+    context.note('serial console of n1; Ctrl-] exits and stops the machines');
     return attachConsole(first, terminal, context.signal);
   }
   await Promise.all(machines.map((machine) => reportBoot(context, machine, started)));

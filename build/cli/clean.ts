@@ -18,7 +18,7 @@ export const registerClean: Register = (program, context) => {
       const left = there ? await cleanFolder(folder) : [];
       const short = (file: string) => path.relative('.', file);
       context.answer({ removed: there && left.length === 0 ? folder : null, left }, () => {
-        if (!there) return `there is no ${folder}`;
+        if (!there) return `nothing to remove: ${folder} does not exist`;
         if (left.length === 0) return `removed ${folder}`;
         return [
           `removed the build output from ${folder}; kept these, which no manifest lists:`,

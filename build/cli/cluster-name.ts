@@ -18,6 +18,6 @@ function clusterName(text: string): string {
   throw new OperatorError({
     code: 'flag.invalid',
     message: `invalid value for --name: "${text}"`,
-    fix: 'use at most 31 lowercase letters, digits and dashes, beginning with a letter',
+    fix: 'use at most 31 lowercase letters, digits and dashes, starting with a letter',
   });
 }

@@ -1,5 +1,7 @@
 /** From the flags of `cluster up` and `cluster compose` to a cluster with a seed; says what it cannot apply. */
+
 import * as path from 'node:path';
+import { count } from '../../agent/base/plural.ts';
 import { readClusterKey } from '../../firstboot/secrets.ts';
 import { loadDefinition } from '../definition/load.ts';
 import type { Engine } from '../docker/engine.ts';
@@ -32,14 +34,15 @@ export async function clusterToStart(
   const subnet = (await subnetOf(engine, name)) ?? flags.subnet;
   if (subnet !== flags.subnet && flags.subnet !== DEFAULT_SUBNET) {
     context.note(
-      `ignoring --subnet ${flags.subnet}: the cluster has the network ${subnet}; to erase it: ${clean}`,
+      `ignoring --subnet ${flags.subnet}: the cluster already uses ${subnet}; to erase the cluster: ${clean}`,
     );
   }
   await checkSubnet(context, { ...flags, subnet });
   const nodes = Math.max(flags.nodes, ...made.map((node) => Number(node.name.slice('node'.length))));
   if (nodes > flags.nodes && flags.hasCount) {
     context.note(
-      `ignoring --nodes ${flags.nodes}: the cluster has ${nodes} nodes, and up removes none; to erase it: ${clean}`,
+      `ignoring --nodes ${flags.nodes}: the cluster has ${nodes} nodes, and up never removes nodes; to erase the ` +
+        `cluster: ${clean}`,
     );
   }
   const folder = stateFolderOf(name);
@@ -49,18 +52,18 @@ export async function clusterToStart(
     theirs !== undefined &&
     (await places.realPlace(theirs)) !== (await places.realPlace(seedFolderOf(folder)));
   if (isForeign) {
-    context.note(`the cluster was started with another state folder; its seed and key stay in ${theirs}`);
+    context.note(`the cluster was started with another state folder; its seed and key remain in ${theirs}`);
     if (flags.key !== undefined) noteKeyKept(context, flags);
   } else {
     const recovered = first && (await recoverKey(engine, folder, first.container));
-    if (recovered) context.note(`the seed in ${folder} was gone; took the key from ${first.name}`);
+    if (recovered) context.note(`the seed in ${folder} was missing; copied the key from ${first.name}`);
     // Its containers may have been removed by hand, and the next ones may be of another number.
     await laySeed(context, { ...flags, nodes }, first !== undefined && !recovered);
   }
   const cluster = { ...clusterOf(flags), nodes, subnet, ...(isForeign ? { seed: theirs } : {}) };
   const omitted = omittedFlags(made, cluster);
   if (nodes > made.length && omitted.length > 0) {
-    context.note(`new nodes start without what the others were given: ${omitted.join(', ')}`);
+    context.note(`new nodes start without these options of the existing nodes: ${omitted.join(', ')}`);
   }
   return cluster;
 }
@@ -75,7 +78,7 @@ export async function clusterToCompose(
   if (expect !== flags.nodes) {
     const clean = clusterCommand(flags.name, 'clean');
     context.note(
-      `the cluster has a seed, which expects ${expect} nodes at the first start; to erase it: ${clean}`,
+      `the existing seed expects ${count(expect, 'node')} at first start; to erase the cluster: ${clean}`,
     );
   }
   return clusterOf(flags);
@@ -95,7 +98,7 @@ async function laySeed(context: Context, flags: ClusterFlags, begun: boolean) {
   if (!fresh && keyFile !== undefined && (await readClusterKey(keyFile)) !== seed.key)
     noteKeyKept(context, flags);
   if (context.globals().definition !== undefined && seed.name !== clusterName) {
-    context.note(`ignoring the name ${clusterName} of the definition: the cluster is called ${seed.name}`);
+    context.note(`ignoring the name ${clusterName} in the definition: the cluster is named ${seed.name}`);
   }
   return seed;
 }

@@ -35,7 +35,7 @@ export function summaryOf(results: readonly CheckResult[]): string {
     if (outcome.result === 'skipped') reasons.set(outcome.reason, (reasons.get(outcome.reason) ?? 0) + 1);
   }
   return [
-    `${passed} of ${results.length} checks passed`,
+    `${passed} of ${results.length} ${results.length === 1 ? 'check' : 'checks'} passed`,
     ...(failed === 0 ? [] : [`${failed} failed`]),
     ...[...reasons].map(([reason, count]) => `${count} skipped: ${reason}`),
   ].join(', ');

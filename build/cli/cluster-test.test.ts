@@ -10,9 +10,9 @@ const resultsOf = (judge: (check: Check) => Outcome) =>
 
 test('without a failure the report is one line with the number of skipped checks', () => {
   const results = resultsOf(({ id }) =>
-    id.startsWith('pods.') ? skipped('k3s is not part of this image') : PASSED,
+    id.startsWith('pods.') ? skipped('this image has no k3s layer') : PASSED,
   );
-  assert.equal(reportAsText(results), '51 of 56 checks passed, 5 skipped: k3s is not part of this image');
+  assert.equal(reportAsText(results), '51 of 56 checks passed, 5 skipped: this image has no k3s layer');
 });
 
 test('each failure has its reason and a next command', () => {

@@ -18,7 +18,7 @@ const UNDO_MS = 120_000;
 
 export function addClusterTest(family: Command, context: Context): void {
   named(family.command('test'))
-    .description(`check a running quick cluster: ${CHECKS.length} checks, with a reason for each failure`)
+    .description(`run ${CHECKS.length} checks on a running quick cluster, and explain each failure`)
     .option('--only <word>', 'run only some checks: a node, a group or one id')
     .addHelpText(
       'after',

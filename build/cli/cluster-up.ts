@@ -37,9 +37,9 @@ export function addClusterUp(family: Command, context: Context): void {
     .option('--limit <seconds>', 'how long to wait for the cluster', wholeNumber, 300)
     .option(
       '--recreate',
-      'replace containers that lack the image, --k3s or an --env; the nodes keep their data',
+      'recreate containers whose image, --k3s or --env is out of date; the nodes keep their data',
     )
-    .option('--no-wait', 'return as soon as the containers run')
+    .option('--no-wait', 'return as soon as the containers are running')
     .addHelpText(
       'after',
       `
@@ -71,8 +71,8 @@ function withUpOptions(command: Command): Command {
       `an image built with --target docker, or a tag (default: the newest in ${OUTPUT_FOLDER}/)`,
     )
     .option('--key <file>', 'the cluster key (default: a new key for this cluster only)')
-    .option('--k3s', 'run Kubernetes on the nodes; the image needs the layer k3s')
-    .option('--subnet <range>', 'network between the containers', DEFAULT_SUBNET)
+    .option('--k3s', 'run Kubernetes on the nodes; requires the k3s layer')
+    .option('--subnet <range>', 'subnet of the containers', DEFAULT_SUBNET)
     .option('--env <name=value>', 'environment variable for every node; repeatable', variable);
 }
 
@@ -130,7 +130,7 @@ async function compose(context: Context, flags: UpFlags & ComposeFlags): Promise
   await assertMayWrite(file, intent);
   if (flags.image !== undefined && (await files.statOrUndefined(flags.image))?.isFile()) {
     const load = pasteable(['docker', 'load', '--input', flags.image]);
-    context.note(`${flags.image} is a file, but Compose needs a tag; pass the one that this prints: ${load}`);
+    context.note(`${flags.image} is a file, but Compose needs a tag; pass the tag printed by: ${load}`);
   }
   const cluster = await clusterToCompose(context, { ...flags, image: flags.image ?? OWN_TAG });
   await ignoreAllIn(stateFolderOf(cluster.name));
@@ -140,7 +140,7 @@ async function compose(context: Context, flags: UpFlags & ComposeFlags): Promise
   const archive = await newestArchive(OUTPUT_FOLDER);
   const load =
     archive === undefined
-      ? `${commandFor(context.globals().definition, 'image', '--target', 'docker')}, docker load of its file`
+      ? `${commandFor(context.globals().definition, 'image', '--target', 'docker')}, then docker load`
       : pasteable(['docker', 'load', '--input', archive]);
   context.answer({ file, seed: cluster.seed, image: cluster.image }, () =>
     [

@@ -1,4 +1,5 @@
 /** The quick cluster as text. Pure. */
+import { count } from '../../agent/base/plural.ts';
 import { printable } from '../../agent/base/terminal/table.ts';
 import type { AgentStatus } from '../docker/agents.ts';
 import type { RunningNode } from '../docker/cluster.ts';
@@ -17,13 +18,20 @@ export function statusAsText(
   });
   const running = nodes.filter(({ state }) => state === 'running').length;
   return [
-    `quick cluster ${name}: ${running} of ${nodes.length} nodes run`,
+    `quick cluster ${name}: ${running} of ${count(nodes.length, 'node')} running`,
     '',
     ...table([['NODE', 'ADDRESS', ...AGENT_HEADS], ...rows]),
     ...[...agents].flatMap(([node, agent]) =>
       typeof agent === 'string' ? [] : troublesOf(agent).map((line) => printable(`${node}: ${line}`)),
     ),
   ].join('\n');
+}
+
+/** @param removed node names, `volume NAME` and `network ID`, as `removeCluster` returns them */
+export function removalAsText(removed: readonly string[]): string {
+  const kinds = removed.map((item) => /^(volume|network) /.exec(item)?.[1] ?? 'node');
+  const parts = [...new Set(kinds)].map((kind) => count(kinds.filter((it) => it === kind).length, kind));
+  return `removed ${[parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(' and ')}`;
 }
 
 /** What no column shows. */
@@ -47,7 +55,7 @@ export function agentCells({ consensus, members, mesh, state }: AgentStatus): re
     state,
     consensus?.place ?? '-',
     consensus?.leader === undefined
-      ? 'no leader known'
+      ? 'no leader'
       : `${consensus.leader}${consensus.quorum ? '' : ', NO QUORUM'}`,
     `${alive} of ${members.length} alive`,
   ];

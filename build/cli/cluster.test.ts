@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AgentStatus } from '../docker/agents.ts';
-import { statusAsText } from './cluster-view.ts';
+import { removalAsText, statusAsText } from './cluster-view.ts';
 import { runProgram } from './program.ts';
 
 async function cluster(...args: string[]) {
@@ -72,7 +72,7 @@ test('the status has one line per node, with the reason if a node does not answe
     ['node2', 'the container is exited'],
   ]);
   assert.deepEqual(statusAsText('c', nodes, answers).split('\n'), [
-    'quick cluster c: 1 of 2 nodes run',
+    'quick cluster c: 1 of 2 nodes running',
     '',
     'NODE   ADDRESS     MESH       STATE   PLACE                    LEADER  MEMBERS',
     'node1  10.90.0.10  10.42.1.2  ready   voter                    node1   1 of 2 alive',
@@ -93,4 +93,13 @@ test('the status shows a lost quorum, conditions and failed workloads', () => {
     statusAsText('c', [node], new Map([['node1', agent]])),
     /node2, NO QUORUM.*\nnode1: no quorum\nnode1: slurmd failed: it exited$/,
   );
+});
+
+test('clean counts what it removed, by kind', () => {
+  const volumes = ['volume c-node1.home', 'volume c-node2.home'];
+  assert.equal(
+    removalAsText(['node1', 'node2', ...volumes, 'network 4f2a']),
+    'removed 2 nodes, 2 volumes and 1 network',
+  );
+  assert.equal(removalAsText(['network 4f2a']), 'removed 1 network');
 });

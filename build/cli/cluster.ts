@@ -9,7 +9,7 @@ import { namesIn } from '../rollout/choose.ts';
 import { named } from './cluster-name.ts';
 import { addClusterTest } from './cluster-test.ts';
 import { addClusterUp } from './cluster-up.ts';
-import { statusAsText } from './cluster-view.ts';
+import { removalAsText, statusAsText } from './cluster-view.ts';
 import type { Context, Register } from './context.ts';
 
 interface NameFlag {
@@ -32,8 +32,8 @@ Examples:
   ${COMMAND} cluster test                run 56 checks
   ${COMMAND} cluster shell node2
   ${COMMAND} cluster exec node1 -- node-agent members
-  ${COMMAND} cluster stop node3          turn it on again with: start node3
-  ${COMMAND} cluster clean               removes everything, including the key
+  ${COMMAND} cluster stop node3          start it again with: start node3
+  ${COMMAND} cluster clean               remove everything, including the key
 `,
     );
   addClusterUp(family, context);
@@ -118,7 +118,7 @@ function addWays(family: Command, context: Context): void {
 
 function addEnds(family: Command, context: Context): void {
   for (const [order, description, argv] of [
-    ['stop', 'shut nodes down cleanly; their state is kept', ['stop', '--time', String(STOP_SECONDS)]],
+    ['stop', 'shut nodes down cleanly and keep their state', ['stop', '--time', String(STOP_SECONDS)]],
     ['start', 'start stopped nodes', ['start']],
   ] as const) {
     named(family.command(order).argument('[node...]', 'such as node2 node3, or node[2-3]; default: all'))
@@ -137,19 +137,17 @@ function addEnds(family: Command, context: Context): void {
       });
   }
   named(family.command('clean'))
-    .description('remove the nodes, their state, their network and their key')
+    .description('remove the nodes with their state, network and key')
     .action(async ({ name }: NameFlag) => {
       const engine = await findEngine(thisMachine.environment(), context.signal, 'allowed');
       const [first] = await inspectNodes(engine, await listNodes(engine, name));
       const removed = await removeCluster(engine, name);
       await files.remove(stateFolderOf(name));
       if (first?.seed !== undefined && first.seed !== seedFolderOf(stateFolderOf(name))) {
-        context.note(`the key stays in ${first.seed}: that is not in your state folder`);
+        context.note(`kept the key in ${first.seed}: it is outside your state folder`);
       }
       context.answer({ cluster: name, removed }, () =>
-        removed.length === 0
-          ? `nothing to remove: there is no quick cluster ${name}`
-          : `removed ${removed.join(', ')}`,
+        removed.length === 0 ? `nothing to remove: quick cluster ${name} not found` : removalAsText(removed),
       );
     });
 }

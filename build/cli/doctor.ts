@@ -65,7 +65,8 @@ async function examineRights(
   if (programs.some(({ name, present }) => name === 'mmdebstrap' && !present))
     return { ok: true, reason: 'not tested: mmdebstrap is missing' };
   const refusal = await probeNamespaces(signal);
-  if (refusal === undefined) return { ok: true, reason: `as ${isRoot ? 'root' : 'an ordinary user'}: works` };
+  if (refusal === undefined)
+    return { ok: true, reason: `as ${isRoot ? 'root' : 'an unprivileged user'}: works` };
   return { ok: false, reason: refusal.message, fix: refusal.fix };
 }
 

@@ -54,7 +54,7 @@ const STOP_MS = 600_000;
 export const registerFlash: Register = (program, context) => {
   program
     .command('flash [device] [image]')
-    .description('write an image to a stick and read it back; without a device, list the sticks')
+    .description('write an image to a USB stick and verify it; without a device, list sticks')
     .option('--seed <path>', 'copy this seed to the stick: a folder, or a volume from clusteros-build seed')
     .option('--force-serial <serial>', 'flash the device with this serial even if it is not removable')
     .option('--wipe <serial>', 'erase the data on the device with this serial')
@@ -92,7 +92,7 @@ async function runFlash(
     throw new OperatorError({
       code: 'usage',
       message: 'no image given',
-      fix: `${COMMAND} flash ${pasteable([device])} <image.img.zst>`,
+      fix: `run: ${COMMAND} flash ${pasteable([device])} <image.img.zst>`,
     });
   }
   context.stopWithin(STOP_MS);
@@ -114,7 +114,8 @@ async function runFlash(
   const document = { device, ...result, seconds: Math.round(seconds * 10) / 10, verified: true };
   context.answer(document, () =>
     [
-      `${device} holds ${path.basename(image)}: ${bytesText(result.bytesWritten)} of ${bytesText(result.imageBytes)} written and read back in ${seconds.toFixed(1)} s.`,
+      `wrote ${path.basename(image)} to ${device}: ${bytesText(result.bytesWritten)} of ` +
+        `${bytesText(result.imageBytes)} written and verified in ${seconds.toFixed(1)} s.`,
       ...(result.seed === null ? [] : [`Seed copied: ${result.seed.join(', ')}.`]),
       'You can remove the device now.',
     ].join('\n'),

@@ -22,11 +22,11 @@ interface ImageFlags extends PlanFlags {
 
 export const registerImage: Register = (program, context) => {
   const command = withPlanOptions(program.command('image'))
-    .description('build the image for one or several targets')
+    .description('build the image for one or more targets')
     .option('--output <folder>', 'the output folder', OUTPUT_FOLDER)
     .option('--engine <engine>', `how to install the packages: ${ENGINES.join(', ')}`, 'direct')
     .option('--sign-key <file>', 'sign SHA256SUMS with this key (see: sign-key create)')
-    .option('--force', 'replace files of the same names that clusteros-build did not write')
+    .option('--force', 'replace existing files that clusteros-build did not write')
     .addHelpText(
       'after',
       `
@@ -60,7 +60,8 @@ async function image(context: Context, flags: ImageFlags): Promise<void> {
   if (json) emit({ event: 'plan', name: plan.name, base: plan.base.name, engine, targets });
   else
     context.note(
-      `building ${targets.join(', ')} from ${plan.base.name} (${plan.packages.length} packages named), mirror ${plan.apt.mirror}`,
+      `building ${targets.join(', ')} from ${plan.base.name} (${plan.packages.length} packages requested), mirror ` +
+        `${plan.apt.mirror}`,
     );
   const cache = await openCache();
   const build = (progress: Progress) =>

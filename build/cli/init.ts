@@ -32,9 +32,7 @@ export const registerInit: Register = (program, context) => {
   program
     .command('init')
     .argument('[dir]', 'the folder, created if missing', '.')
-    .description(
-      'write a commented definition, a fresh cluster key, a seed, and a .gitignore that excludes the secrets',
-    )
+    .description('create a commented definition, a cluster key, a seed, and a .gitignore for the secrets')
     .option('--force', 'replace an existing definition; a key is never replaced')
     .action(async (dir: string, { force }: { force?: boolean }) => {
       const result = await initialise(path.resolve(dir), force === true, context.signal);
@@ -71,7 +69,7 @@ async function initialise(folder: string, force: boolean, signal?: AbortSignal):
       fix: 'choose another folder, or replace the definition (not the key) with --force',
     });
   }
-  await assertMayWrite(ignore, { what: 'the list of what git ignores', ours: () => true });
+  await assertMayWrite(ignore, { what: 'the .gitignore file', ours: () => true });
   await assertMayWrite(definition, { what: 'the definition', force });
   if (!(await files.exists(key))) await assertMayWrite(key, { what: 'the cluster key' });
   const seedStays = await standsInTheWay(seed);
@@ -176,7 +174,7 @@ export function ignoreLines(present: Buffer, file: string): string {
   if (encoding !== 'utf-8') {
     throw new OperatorError({
       code: 'init.ignore',
-      message: `${file} is in ${encoding.toUpperCase()}, which git does not read: it would not ignore the key`,
+      message: `${file} is encoded in ${encoding.toUpperCase()}, which git cannot read, so git would not ignore the key`,
       fix: 'save it as UTF-8',
     });
   }
@@ -212,7 +210,7 @@ function resultAsText({ folder, written, kept }: InitResult, dir: string): strin
     ...written.map((file) => `wrote ${short(file)}`),
     ...kept.map((file) => `kept  ${short(file)}`),
     '',
-    `Whoever has the cluster key (${KEY_NAME}) can join the cluster: keep it safe and out of every repository.`,
+    `Anyone with the cluster key (${KEY_NAME}) can join the cluster. Keep it safe, and never commit it.`,
     'Next:',
     `  ${COMMAND} plan${where}`,
     `  ${COMMAND} image${where}`,

@@ -33,7 +33,7 @@ export function listenForStop(now: () => number, note: (line: string) => void): 
     if (verdict === 'echo') return;
     if (verdict === 'end-now') endNow();
     firstMs = now();
-    note('clusteros: stopping; press Ctrl-C again to exit at once');
+    note('clusteros: stopping; press Ctrl-C again to exit immediately');
     timer = setTimeout(() => {
       note(`clusteros: did not stop within ${limitMs / 1000} s; exiting`);
       endNow();

@@ -8,7 +8,7 @@ import { keepOutOfGit } from './out-of-git.ts';
 const SIGN_KEY_NAME = 'clusteros-sign.key';
 
 export const registerSignKey: Register = (program, context) => {
-  const family = program.command('sign-key').description('create a key that signs artifacts');
+  const family = program.command('sign-key').description('manage keys for signing artifacts');
   family
     .command('create [file]')
     .description(`create a key pair: the secret key (default: ${SIGN_KEY_NAME}) and its .pub`)
@@ -31,7 +31,7 @@ Example:
       context.answer({ file: made.file, public: made.public, id, publicKey: line }, () =>
         [
           `wrote ${made.file}: the secret key, with NO passphrase; keep it safe`,
-          `wrote ${made.public}: the public key, which checks signatures; share it`,
+          `wrote ${made.public}: the public key, which verifies signatures; share it`,
           '',
           `next     ${COMMAND} sign dist/<artifact> ${pasteable(['--sign-key', file])}`,
           `         minisign -V -P ${line} -m SHA256SUMS        on any machine`,

@@ -43,7 +43,7 @@ test('in another work tree a warning has a command that keeps the secret out, tr
     const it = folderWithSecret(t);
     if (tracked) it.git('add', '.');
     const [warning, command = ''] = (await it.said()).split('; run: ');
-    assert.match(warning ?? '', tracked ? /git tracks it$/ : /git add would take it$/);
+    assert.match(warning ?? '', tracked ? /git tracks it$/ : /git does not ignore it$/);
     execFileSync('sh', ['-c', command]);
     assert.equal(it.isTaken(), false);
     assert.equal(await it.said(), '');
@@ -65,7 +65,7 @@ test("root asks git as the work tree's owner, and leaves that user's .gitignore 
   const ignore = path.join(it.top, '.gitignore');
   const before = readFileSync(ignore, 'utf8');
   execFileSync('chown', ['-R', '12345', it.top]);
-  assert.match(await it.said(), /git add would take it/);
+  assert.match(await it.said(), /git does not ignore it/);
   assert.equal(readFileSync(ignore, 'utf8'), before);
   writeFileSync(ignore, '*.iso\n');
   assert.equal(await it.said(), '');

@@ -18,7 +18,7 @@ export async function keepOutOfGit(named: string, what: string, note: (line: str
     if (!lines.includes(pattern) && (standing === 'taken' || !lines.includes(path.basename(file)))) {
       const added = Buffer.from(`${text.at(-1) === 0x0a ? '' : '\n'}${pattern}\n`);
       await files.writeAtomic(ours, Buffer.concat([text, added]));
-      note(`clusteros: added ${pattern} to ${ours}, so that git does not take ${what}`);
+      note(`clusteros: added ${pattern} to ${ours}, so that git ignores ${what}`);
     }
     standing = top === undefined ? undefined : await askGit(top, file);
     if (standing === undefined) return;
@@ -31,7 +31,11 @@ export async function keepOutOfGit(named: string, what: string, note: (line: str
       ? [pasteable(['git', '-C', top, '--literal-pathspecs', 'rm', '--cached', '--', file])]
       : []),
   ];
-  const risk = { taken: 'git add would take it', tracked: 'git tracks it', unknown: 'git may take it' };
+  const risk = {
+    taken: 'git does not ignore it',
+    tracked: 'git tracks it',
+    unknown: 'git may not ignore it',
+  };
   note(
     `clusteros: ${what} ${file} is a secret, and ${risk[standing ?? 'unknown']}; run: ${fix.join(' && ')}`,
   );

@@ -10,12 +10,12 @@ import type { Context } from './context.ts';
  *
  * @param targets what is built without --target
  */
-export function withPlanOptions(command: Command, targets = 'those of the definition'): Command {
+export function withPlanOptions(command: Command, targets = 'from the definition'): Command {
   return command
     .addOption(
       new Option(
         '--target <targets>',
-        `targets to build: ${TARGETS.join(', ')}, all; separate several by commas (default: ${targets})`,
+        `targets to build: ${TARGETS.join(', ')}, all; comma-separated (default: ${targets})`,
       ).argParser((words: string, before: readonly string[] = []) => [...before, words]),
     )
     .option('--base <base>', 'the base system: debian-13, debian-12, ubuntu-24.04, ubuntu-26.04')

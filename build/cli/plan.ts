@@ -80,7 +80,8 @@ function planAsText(plan: Plan, cache: readonly CacheState[]): string {
           ({ uri, suite, components }) => `also      ${[uri, suite, ...components].join(' ')}`,
         ),
         `keyring   ${apt.keyring}`,
-        `time      ${plan.epoch === undefined ? "the archive's own date" : new Date(plan.epoch * 1000).toISOString()} on every file`,
+        `time      ${plan.epoch === undefined ? "the archive's date" : new Date(plan.epoch * 1000).toISOString()} ` +
+          'on every file',
         ...(plan.base.distribution === 'ubuntu' ? [untried(plan)] : []),
       ],
     ],
@@ -122,7 +123,7 @@ function largeFilesAsText({ largeFiles }: Plan): [string, readonly string[]][] {
   const lines = largeFiles.flatMap(({ path: place, mode, source, expected }) => [
     `0${mode.toString(8)} ${place}`,
     `     from ${source}`,
-    ...(expected === undefined ? [] : [`     sha256 ${expected.sha256}, by ${expected.setBy}`]),
+    ...(expected === undefined ? [] : [`     sha256 ${expected.sha256}, set by ${expected.setBy}`]),
   ]);
   return [[`large files (${largeFiles.length})`, lines]];
 }

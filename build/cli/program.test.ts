@@ -62,7 +62,7 @@ test('errors do not repeat a password in a URL', async (t) => {
   ]) {
     const { code, stderr } = await runCli('plan', ...args);
     assert.equal(code, 2);
-    assert.match(stderr, /address/);
+    assert.match(stderr, /https URL/);
     assert.doesNotMatch(stderr, /hunter2/);
   }
 });
@@ -74,7 +74,7 @@ test('an error is text on stderr, and with --json one document on stdout', async
   assert.deepEqual([text.code, text.stdout], [2, '']);
   assert.match(
     text.stderr,
-    /^clusteros: one mistake in the definition .*\n {2}\/.*cluster\.yaml:1:1: nmae: unknown key.*did you mean name\?\n {2}fix: /,
+    /^clusteros: 1 error in the definition .*\n {2}\/.*cluster\.yaml:1:1: nmae: unknown key.*did you mean name\?\n {2}fix: /,
   );
   assert.ok(!text.stderr.includes('    at '), 'no stack for a mistake of the operator');
   const json = await runCli('--json', 'plan', '--definition', file);

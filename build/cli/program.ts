@@ -108,7 +108,7 @@ function assertNoSecret(args: readonly string[]): void {
     if (secret === undefined) continue;
     throw new OperatorError({
       code: 'usage.secret',
-      message: `an argument is ${secret}: pass a file instead, because every user of this machine can read arguments`,
+      message: `an argument is ${secret}: pass a file instead, because other users of this machine can read command lines`,
       fix: 'save it in a file that only you can read (umask 077), and remove it from your shell history',
     });
   }
@@ -120,7 +120,7 @@ export function makeProgram(
   commands: readonly Register[] = COMMANDS,
 ): Command {
   const program = new Command('clusteros-build')
-    .description('Build and boot one image that turns machines into a cluster')
+    .description('Build and boot an image that turns machines into a cluster')
     .option('--version', 'print the version and the build id')
     // Not .version(): the id takes a read of all sources.
     .on('option:version', () => {

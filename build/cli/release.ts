@@ -23,8 +23,8 @@ const CHANGELOG = path.join(import.meta.dirname, '../../CHANGELOG.md');
 
 export const registerRelease: Register = (program, context) => {
   withPlanOptions(program.command('release'), 'all')
-    .description('build all targets, and put them into one folder to hand out')
-    .option('--output <folder>', 'the release; the images appear beside it', RELEASE_FOLDER)
+    .description('build all targets and collect them in one release folder')
+    .option('--output <folder>', 'the release folder; images are built next to it', RELEASE_FOLDER)
     .option('--sign-key <file>', 'sign SHA256SUMS with this key (see: sign-key create)')
     .addHelpText(
       'after',
@@ -33,8 +33,8 @@ Examples:
   ${COMMAND} release --sign-key release.key
   ${COMMAND} verify dist/release --key release.pub
 
-The folder holds the artifacts with their SBOMs and manifests, the node agent alone, the section of the changelog,
-SHA256SUMS and its signature. It appears when all of it is complete and verified.
+The folder holds the artifacts with their SBOMs and manifests, the agent binary, the release notes,
+SHA256SUMS and its signature. It appears only when everything is complete and verified.
 `,
     )
     .action((flags: ReleaseFlags) => release(context, flags));

@@ -25,10 +25,10 @@ interface RenderFlags {
 export const registerRender: Register = (program, context) => {
   program
     .command('render')
-    .description('write a Packer template, cloud-init and the layers, for teams that run Packer themselves')
+    .description('export a Packer template, cloud-init files and the layers, to run Packer yourself')
     .option('--out <folder>', 'the output folder', path.join(OUTPUT_FOLDER, 'packer'))
-    .option('--packer-version <version>', 'the Packer version to write for (default: the installed one)')
-    .option('--with-base', 'also build the base image for Packer, if the base has none to download')
+    .option('--packer-version <version>', 'the target Packer version (default: the installed one)')
+    .option('--with-base', 'also build the base image for Packer, if none can be downloaded')
     .option('--base <base>', 'the base system: debian-13, debian-12, ubuntu-24.04, ubuntu-26.04')
     .option('--mirror <url>', 'the package mirror')
     .option('--force', 'replace files that were edited or that clusteros-build did not write')

@@ -32,14 +32,14 @@ interface RemoveFlags extends EachFlags {
 
 export function addAdoption(family: Command, context: Context): void {
   withMembership(overMachines(family.command('adopt')))
-    .description('make nodes of machines that keep their Debian or Ubuntu; again to update them')
-    .option('--check', 'show what would change on each machine, and change nothing')
-    .option('--replace', 'allow to replace what --check lists as the own of a machine')
+    .description('install the agent on existing Debian or Ubuntu hosts; rerun to update')
+    .option('--check', 'show what would change on each machine, without changing it')
+    .option('--replace', 'allow replacing the existing files and packages that --check lists')
     .action((flags: AdoptFlags) => adoptAll(context, flags));
   overMachines(family.command('remove'))
-    .description('undo adopt: leave the cluster, and remove all that adopt has brought')
-    .option('--wait <time>', 'how long jobs there may go on, such as 30m, or 0', time, '10m')
-    .option('--purge', 'delete what the nodes knew, instead of keeping it aside')
+    .description('undo adopt: leave the cluster and remove everything that adopt installed')
+    .option('--wait <time>', 'how long to wait for running jobs, such as 30m, or 0', time, '10m')
+    .option('--purge', 'delete the node state instead of keeping a backup')
     .action((flags: RemoveFlags) => removeAll(context, flags));
 }
 
@@ -82,9 +82,9 @@ async function adoptAll(context: Context, flags: AdoptFlags): Promise<void> {
 
 function outcomesAsText(answers: readonly Answer<Adopted>[]): string {
   const words = {
-    adopted: 'is a node now',
-    updated: 'is up to date',
-    unchanged: 'was up to date',
+    adopted: 'adopted',
+    updated: 'updated',
+    unchanged: 'already up to date',
     checked: '',
   };
   return grouped(answers.map(({ name, value }) => ({ name, text: `: ${words[value.outcome]}` })));
@@ -105,10 +105,10 @@ function linesOf({ installs, newFiles, newUsers, replaces, obstacles, notes }: C
   return [
     ...obstacles.map((reason) => `cannot be adopted: ${reason}`),
     ...(replaces.length === 0
-      ? ['replaces nothing that the machine has itself']
+      ? ['replaces nothing on the machine']
       : replaces.map((what) => `with --replace, replaces ${what}`)),
     ...notes,
-    ...list('installs packages from its own sources', installs),
+    ...list('packages to install from its apt sources', installs),
     ...list('new users', newUsers),
     ...list('new files', newFiles),
   ];
@@ -131,9 +131,9 @@ async function removeAll(context: Context, flags: RemoveFlags): Promise<void> {
       throw new OperatorError({
         code: 'remove.failed',
         exit: 'command',
-        message: 'it could not be removed from the cluster completely',
+        message: 'the node was only partly removed from the cluster',
         evidence: `${stdout}\n${stderr}`.trim().split('\n').slice(-8).join('\n'),
-        fix: 'correct the reason, and run the same command again: it goes on from here',
+        fix: 'fix the error above, then rerun the command to resume',
       });
     },
     say: ({ removed }) => (removed ? 'removed' : 'was not adopted'),
@@ -156,9 +156,9 @@ function removalsAsText(answers: readonly Answer<Removal>[]): string {
       name,
       text: removed
         ? [
-            ': no longer a node, and as it was before',
-            ...(kept === undefined ? [] : [`what it knew is in ${kept}`]),
-            ...volumes.map((folder) => `the volumes of its pods are in ${folder}`),
+            ': removed from the cluster and restored',
+            ...(kept === undefined ? [] : [`node state saved in ${kept}`]),
+            ...volumes.map((folder) => `pod volumes kept in ${folder}`),
             ...(note === undefined ? [] : [note]),
           ].join('\n  ')
         : ': was not adopted; nothing to remove',

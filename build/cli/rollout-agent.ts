@@ -13,8 +13,8 @@ import { FINISH_MS } from './rollout-offers.ts';
 
 export function addAgentUpdate(family: Command, context: Context): void {
   overMachines(family.command('agent'))
-    .description('replace the agent of running nodes; sends only what differs')
-    .argument('[file]', 'an agent, as a release has it (default: that of this tool)')
+    .description('update the agent on running nodes, sending only the changes')
+    .argument('[file]', 'an agent binary from a release (default: the one that this tool builds)')
     .action((file: string | undefined, flags: EachFlags) => updateAll(context, file, flags));
 }
 
@@ -24,7 +24,7 @@ async function updateAll(context: Context, file: string | undefined, flags: Each
   const program = await (file === undefined ? agentProgram(cache, context.signal, () => {}) : given(file));
   const agent = newAgent(program, cache);
   const words = (bytes: number) =>
-    bytes === 0 ? ': was up to date' : `: has the new agent; ${humanSize(bytes)} sent`;
+    bytes === 0 ? ': already up to date' : `: agent updated; ${humanSize(bytes)} sent`;
   await onMachines(context, flags, {
     work: (ssh, machine, report) => updateAgent(ssh, machine, agent, report),
     say: ({ outcome }) => outcome,
@@ -38,7 +38,7 @@ async function given(file: string) {
   throw new OperatorError({
     code: 'agent.missing',
     exit: 'missing',
-    message: `there is no program ${file}`,
-    fix: 'pass the agent of a release, or omit the file',
+    message: `agent binary ${file} not found`,
+    fix: 'pass the agent binary from a release, or omit the file',
   });
 }

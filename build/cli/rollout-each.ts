@@ -1,5 +1,7 @@
 /** What all commands of `rollout` have in common: which machines, how many at once, and the report at the end. */
+
 import { type Command, InvalidArgumentError } from 'commander';
+import { count } from '../../agent/base/plural.ts';
 import { type ExitName, errorAsJson } from '../errors.ts';
 import { eventProgress } from '../events.ts';
 import type { Detail, Progress } from '../progress.ts';
@@ -22,8 +24,8 @@ export function overMachines(command: Command): Command {
   return command
     .option('--inventory <file>', 'machines.yaml, an Ansible inventory or a list of hosts', INVENTORY_NAME)
     .option('--only <machine...>', 'names, hosts or groups, also ranges such as node-[01-20,25]')
-    .option('--where <labels>', 'only machines with these labels, such as rack=r1,gpu')
-    .option('--parallel <n>', 'how many machines at once', atOnce, 32);
+    .option('--where <labels>', 'select only machines with these labels, such as rack=r1,gpu')
+    .option('--parallel <n>', 'number of machines to work on in parallel', atOnce, 32);
 }
 
 function atOnce(text: string): number {
@@ -95,7 +97,7 @@ function report<T extends object>(context: Context, outcomes: readonly Outcome<T
   if (answers.length > 0) context.answer(undefined, () => verb.text(answers));
   if (failures.length > 0) context.note(`\n${groupedFailures(failures)}`);
   if (failed > 0 && outcomes.length > 1)
-    context.note(`\nclusteros: ${failed} of ${outcomes.length} machines failed`);
+    context.note(`\nclusteros: ${failed} of ${count(outcomes.length, 'machine')} failed`);
 }
 
 const COMMAND: ExitName = 'command';

@@ -28,14 +28,14 @@ interface InstallFlags extends SeedFlags {
 
 export function addInstall(family: Command, context: Context): void {
   withMembership(overMachines(family.command('install')))
-    .description('replace the system of machines with the image, by kexec; erases a disk of each')
-    .argument('<image>', 'the .iso of the target iso')
-    .option('--check', 'show which disk would be erased, and change nothing')
-    .option('--reinstall', 'also erase machines that are nodes of another image or cluster')
-    .option('--ssh-key <file...>', 'more public SSH keys that may log in')
+    .description('install the image on machines through kexec, erasing one disk on each')
+    .argument('<image>', 'an image built with --target iso')
+    .option('--check', 'show which disk would be erased, without changing anything')
+    .option('--reinstall', 'also erase nodes that run another image or belong to another cluster')
+    .option('--ssh-key <file...>', 'additional public SSH keys that may log in')
     .option('--signed-by <file>', 'require a valid signature of the image by this public key')
     .addOption(
-      new Option('--wait <time>', 'how long a machine may show no progress')
+      new Option('--wait <time>', 'how long to wait for a machine that makes no progress')
         .argParser(seconds)
         .default(900, '15m'),
     )
@@ -82,7 +82,7 @@ async function verified(image: string, signer: string | undefined): Promise<Sent
         .filter(({ state }) => state === 'failed' || state === 'missing')
         .map(findingLine)
         .join('\n'),
-      fix: 'build or download its whole folder again',
+      fix: 'rebuild it, or download its whole folder again',
     });
   const artifact = manifests.flatMap(({ artifacts }) => artifacts).find((each) => each.file === file);
   if (artifact === undefined) throw notADisc(image);
@@ -94,12 +94,12 @@ function linesOf(result: Installed): string[] {
     return [
       `would install to ${result.disk}`,
       ...result.erases.map((what) => `erases ${printable(what)}`),
-      ...(result.leased ? ['the node will ask DHCP: reserve the address of the machine there'] : []),
+      ...(result.leased ? ["the node will use DHCP: reserve the machine's address on the DHCP server"] : []),
     ];
   const words = {
-    installed: 'is a node now',
-    unchanged: 'was installed from this image',
-    installing: 'runs the installer',
+    installed: 'installed',
+    unchanged: 'already installed from this image',
+    installing: 'running the installer',
   };
-  return [`${words[result.outcome]}; its user for the inventory is ${result.user}`];
+  return [`${words[result.outcome]}; inventory user: ${result.user}`];
 }

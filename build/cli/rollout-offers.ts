@@ -1,6 +1,8 @@
 /** What running nodes are given: the way into a cluster, and settings. */
+
 import { type Command, Option } from 'commander';
 import { settingsSchema } from '../../agent/base/config/settings.ts';
+import { count } from '../../agent/base/plural.ts';
 import { checkDocument } from '../../settings/check.ts';
 import { readYaml } from '../../settings/yaml.ts';
 import type { Definition } from '../definition/definition.ts';
@@ -23,11 +25,11 @@ export function addOffers(family: Command, context: Context): void {
   const admit = async (flags: SeedFlags) =>
     give(context, flags, await offerOf(await loadDefinition(context.globals().definition), flags));
   overMachines(family.command('seed'))
-    .description('give running nodes the cluster key, so that they join')
+    .description('send the cluster key to running nodes so that they join')
     .addOption(keyOption())
     .action(admit);
   overMachines(family.command('token'))
-    .description('give running nodes an enrolment token, so that they join')
+    .description('send an enrolment token to running nodes so that they join')
     .argument('<file>', 'a token from node-agent token create')
     .action((token: string, flags: EachFlags) => admit({ ...flags, key: true, token }));
   overMachines(family.command('settings'))
@@ -78,6 +80,6 @@ async function give(context: Context, flags: EachFlags, offer: Offer): Promise<v
   await onMachines(context, flags, {
     work: async (ssh, machine) => takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true })),
     say: () => 'taken',
-    text: (answers) => `${answers.length} ${answers.length === 1 ? 'node has' : 'nodes have'} taken it`,
+    text: (answers) => `accepted by ${count(answers.length, 'node')}`,
   });
 }

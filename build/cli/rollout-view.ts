@@ -14,7 +14,7 @@ export function checkAsText(answers: readonly Answer<Facts>[]): string {
   const same = sameMachines(answers.map(({ name, value }) => ({ name, facts: value })));
   const notes = answers.flatMap(({ name, value }) => {
     const other = same.get(name);
-    const all = [...(other === undefined ? [] : [`it is the same machine as ${other}`]), ...notesOn(value)];
+    const all = [...(other === undefined ? [] : [`same machine as ${other}`]), ...notesOn(value)];
     return all.map((note) => ({ name, text: `: ${note}` }));
   });
   const rows = answers.map(({ name, value }) => [
@@ -24,7 +24,7 @@ export function checkAsText(answers: readonly Answer<Facts>[]): string {
     humanSize(value.memoryBytes),
     firmwareWords(value),
     disksWords(value),
-    value.agent?.state ?? (value.agentInstalled ? 'does not answer' : '-'),
+    value.agent?.state ?? (value.agentInstalled ? 'not responding' : '-'),
   ]);
   return [
     ...table([['MACHINE', 'SYSTEM', 'CPUS', 'MEMORY', 'FIRMWARE', 'DISKS', 'NODE'], ...rows]),

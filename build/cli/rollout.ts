@@ -19,7 +19,7 @@ const LOOK_LIMIT_MS = 60_000;
 export const registerRollout: Register = (program, context) => {
   const family = program
     .command('rollout')
-    .description('work on machines that answer on SSH, as listed in machines.yaml')
+    .description('manage the machines in machines.yaml over SSH')
     .addHelpText(
       'after',
       `
@@ -29,20 +29,20 @@ Examples:
   ${COMMAND} rollout run --only rack-1 --root -- apt-get update
   ${COMMAND} rollout status                         show the nodes and their cluster
   ${COMMAND} rollout settings node.yaml --only rack-1
-  ${COMMAND} rollout adopt --check                  show what would make them nodes
+  ${COMMAND} rollout adopt --check                  show what adopt would change
   ${COMMAND} rollout install lab.iso --check        show which disk the image would replace
 
 docs/guides/machines.md shows how to write machines.yaml.
 `,
     );
   overMachines(family.command('check'))
-    .description('show what each machine is and what it lacks; changes nothing')
+    .description("show each machine's hardware, system and problems, without changing anything")
     .action((flags: EachFlags) => check(context, flags));
   overMachines(family.command('run'))
-    .description('run a command on each machine, and show equal answers once')
+    .description('run a command on each machine and group identical output')
     .argument('<command...>', 'after --')
-    .option('--root', 'run it as root, by sudo')
-    .option('--timeout <seconds>', 'stop it after this time', seconds)
+    .option('--root', 'run the command as root, with sudo')
+    .option('--timeout <seconds>', 'stop the command after this time', seconds)
     .action((command: string[], flags: RunFlags) => run(context, command, flags));
   overMachines(family.command('status'))
     .description('show the state of each node and of its cluster')

@@ -11,14 +11,14 @@ export const SCHEMA_FILE = fileURLToPath(new URL('../definition/cluster.schema.j
 export const registerSchema: Register = (program, context) => {
   program
     .command('schema')
-    .description('print the JSON Schema of the definition: every setting, its default and meaning')
-    .option('--write', 'write it to its file in a clone, for editors')
+    .description("print the definition's JSON Schema: every setting with its default and meaning")
+    .option('--write', 'update the schema file in a git clone, for editors')
     .action(async ({ write }: { write?: boolean }) => {
       if (!write) return context.answer(JSON.parse(jsonSchemaText()), jsonSchemaText);
       if (INSTALLED) {
         throw new OperatorError({
           code: 'usage',
-          message: '--write changes the sources of a clone, and this is an installed package',
+          message: '--write works only in a git clone, and this is an installed package',
           fix: `run: ${COMMAND} schema > cluster.schema.json`,
         });
       }

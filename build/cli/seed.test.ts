@@ -63,7 +63,7 @@ test('all mistakes in the flags are reported at once', async () => {
   const flags = { format: 'iso', key: true, hostname: 'No', join: ['a b'] } as const;
   await assert.rejects(seedInput(definition, flags), {
     code: 'seed.invalid',
-    message: /2 mistakes/,
+    message: /2 errors/,
     evidence: /host name "No"[\s\S]*discovery\.join/,
   });
 });

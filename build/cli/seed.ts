@@ -1,5 +1,6 @@
 import * as path from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
+import { count } from '../../agent/base/plural.ts';
 import { checkSeed } from '../../firstboot/checks.ts';
 import { readClusterKey, readJoinToken, readPublicKeys } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
@@ -35,9 +36,11 @@ export const KEY_NAME = 'cluster.key';
 export const registerSeed: Register = (program, context) => {
   program
     .command('seed')
-    .description('create the seed: the volume that gives machines the cluster key, settings and SSH keys')
+    .description('create a seed: a volume with the cluster key, settings and SSH keys')
     .addOption(
-      new Option('--format <format>', 'fat can be edited later').choices(SEED_FORMATS).default('iso'),
+      new Option('--format <format>', 'volume format; a fat seed can be edited later')
+        .choices(SEED_FORMATS)
+        .default('iso'),
     )
     .option('--output <file>', `the volume (default: ${OUTPUTS.iso}, or ${OUTPUTS.fat} for fat)`)
     .addOption(
@@ -49,10 +52,10 @@ export const registerSeed: Register = (program, context) => {
       '--ssh-key <file...>',
       'files with public SSH keys that may log in, in addition to the definition',
     )
-    .option('--hostname <name>', 'host name, for a single machine; by default each machine chooses its own')
+    .option('--hostname <name>', 'host name, for a single machine; by default, each machine chooses its own')
     .option(
       '--expect <n>',
-      'number of machines; the cluster starts when most of them have found each other',
+      'number of machines; the cluster forms when a majority have found each other',
       wholeNumber,
     )
     .option('--join <host...>', 'machines to join through, in addition to those on the LAN')
@@ -167,7 +170,7 @@ export function assertSeed(input: SeedInput, inFiles: readonly string[] = []): v
   if (mistakes.length === 0) return;
   throw new OperatorError({
     code: 'seed.invalid',
-    message: `${mistakes.length === 1 ? 'one mistake' : `${mistakes.length} mistakes`} in the values for the seed`,
+    message: `${count(mistakes.length, 'error')} in the seed settings`,
     evidence: mistakes.join('\n'),
     fix: `correct the flag or the definition (see: ${COMMAND} seed --help)`,
   });
@@ -188,13 +191,13 @@ export function wholeNumber(text: string): number {
 function resultAsText(output: string, input: SeedInput): string {
   const file = path.relative(process.cwd(), output) || output;
   const many = hasFixedAddress(input.network)
-    ? 'one machine, as it has a fixed address'
+    ? 'one machine (it sets a static address)'
     : 'any number of machines';
   const whose = input.hostname ? `for the machine ${input.hostname}` : `for ${many}`;
   return [
-    `wrote ${file}: the seed of the cluster ${input.clusterName}, ${whose}`,
-    ...(input.clusterKey ? ['It holds the cluster key: keep it as safe as the key.'] : []),
-    ...(input.joinToken ? ['It holds an enrolment token, and is useless once that has expired.'] : []),
+    `wrote ${file}: seed for cluster ${input.clusterName}, ${whose}`,
+    ...(input.clusterKey ? ['It contains the cluster key: keep it secret.'] : []),
+    ...(input.joinToken ? ['It contains an enrolment token, and stops working when the token expires.'] : []),
     '',
     'Attach it as a second drive; machines find it by its label CIDATA:',
     `  QEMU     ${pasteable(['-drive', `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,readonly=on`])}`,

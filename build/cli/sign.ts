@@ -37,7 +37,7 @@ async function sign(context: Context, named: string, flags: { readonly signKey: 
         .filter(({ state }) => state === 'failed' || state === 'missing')
         .map(findingLine)
         .join('\n'),
-      fix: `build it again: ${COMMAND} image`,
+      fix: `rebuild it: ${COMMAND} image`,
     });
   }
   const isRelease = !(await files.exists(path.join(folder, MANIFEST)));

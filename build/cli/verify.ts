@@ -28,11 +28,11 @@ interface VerifyFlags {
 export const registerVerify: Register = (program, context) => {
   program
     .command('verify <artifact>')
-    .description('verify an artifact or a folder of them: digests, signature, manifest, SBOM')
-    .option('--key <file>', 'require a valid signature by this public key: a file, or its line of base64')
+    .description('verify an artifact or a folder of artifacts: digests, signature, manifest, SBOM')
+    .option('--key <file>', 'require a valid signature by this public key: a file, or the base64 string')
     .option(
       '--newer-than <time>',
-      'with --key: require a signed time after this one, such as 2026-01-31',
+      'with --key: require a signature newer than this time, such as 2026-01-31',
       timeOf,
     )
     .option('--rebuild', 'rebuild it from the definition and compare every byte')
@@ -45,7 +45,7 @@ Examples:
   ${COMMAND} verify dist/clusteros-debian-13-amd64 --key release.pub
   ${COMMAND} verify clusteros-debian-13-amd64.qcow2 --rebuild --definition cluster.yaml
 
-Without --key, it finds damage but not tampering: whoever can change an artifact can change its digests too.
+Without --key, verify detects damage but not tampering: anyone who can change an artifact can change its digests too.
 
 Exit codes: 0 intact; 8 damaged, replaced, not signed by the key, or different when rebuilt; 3 the artifact or a part
 of it is missing; 2 the key or the command line is wrong; 5 a file could not be read.
@@ -60,7 +60,7 @@ async function verify(context: Context, named: string, flags: VerifyFlags): Prom
   if (flags.newerThan !== undefined && key === undefined) {
     throw new OperatorError({
       code: 'usage',
-      message: '--newer-than needs --key: only a signed time can be trusted',
+      message: '--newer-than requires --key: only a signed timestamp can be trusted',
       fix: "add the signer's public key: --key release.pub",
     });
   }
@@ -84,8 +84,8 @@ function theOne(manifests: readonly ManifestView[], named: string | undefined): 
   if (one !== undefined && another === undefined) return one;
   throw new OperatorError({
     code: 'verify.several',
-    message: 'a release has several artifacts, and --rebuild builds one',
-    fix: 'name the file of an image in the folder',
+    message: '--rebuild takes one artifact, but a release has several',
+    fix: 'pass one image file from the folder',
   });
 }
 
@@ -98,7 +98,9 @@ async function rebuild(context: Context, manifest: ManifestView, flags: VerifyFl
   if (definition.name !== manifest.name) {
     throw new OperatorError({
       code: 'verify.definition',
-      message: `the artifact was built from a definition named ${manifest.name}, and ${definition.origin} is named ${definition.name}`,
+      message:
+        `the artifact was built from a definition named ${manifest.name}, but ${definition.origin} is named ` +
+        `${definition.name}`,
       fix: 'pass the definition that it was built from: --definition FILE',
     });
   }
@@ -114,7 +116,7 @@ async function rebuild(context: Context, manifest: ManifestView, flags: VerifyFl
       buildImage(plan, { cache, output, signal, engine, progress }),
     );
     const again = viewManifest(await files.readText(path.join(built.folder, MANIFEST)));
-    if (typeof again === 'string') throw new Error(`our own manifest describes nothing: ${again}`);
+    if (typeof again === 'string') throw new Error(`the rebuilt manifest is invalid: ${again}`);
     return rebuildFindings(manifest, again);
   } finally {
     await files.remove(output);
@@ -130,7 +132,7 @@ function timeOf(text: string): number {
   const seconds = plain ?? iso;
   if (Number.isFinite(seconds)) return seconds;
   throw new InvalidArgumentError(
-    'expected a day or a time in UTC, such as 2026-01-31 or 2026-01-31T12:00:00Z.',
+    'expected a date or time in UTC, such as 2026-01-31 or 2026-01-31T12:00:00Z.',
   );
 }
 

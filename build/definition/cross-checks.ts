@@ -29,13 +29,13 @@ export function crossChecks(document: unknown): Mistake[] {
 
 const TAKEN_PORTS: readonly (readonly [number, string])[] = [
   [22, 'SSH'],
-  ...PORTS.etcd.split('-').map((port) => [Number(port), "k3s's own etcd"] as const),
+  ...PORTS.etcd.split('-').map((port) => [Number(port), "k3s's embedded etcd"] as const),
   [PORTS.api, 'the Kubernetes API'],
 ];
 
 const TAKEN_RANGES = [
-  { range: RANGES.services, of: 'the services of Kubernetes' },
-  { range: RANGES.pods, of: 'the pods of Kubernetes' },
+  { range: RANGES.services, of: 'the Kubernetes service range' },
+  { range: RANGES.pods, of: 'the Kubernetes pod range' },
 ] as const;
 
 /** Ports of one node, and those of what comes later. What else a node would refuse, the schema says. */
@@ -66,7 +66,7 @@ function layerMistakes(document: unknown): Mistake[] {
   const has = (name: string) => valueAt(document, ['layers', name]) === true;
   return ['accounting', ...(has('k3s') ? [] : ['jupyterhub']), 'job_logins'].filter(has).map((name) => ({
     path: ['layers', name],
-    text: `expected false: there is no ${name} without the layer slurm${name === 'jupyterhub' ? ' or k3s' : ''}`,
+    text: `layers.${name} requires layers.slurm${name === 'jupyterhub' ? ' or layers.k3s' : ''}`,
   }));
 }
 
@@ -77,7 +77,7 @@ function homeMistakes(document: unknown): Mistake[] {
     Boolean(valueAt(document, [...path, ...rest])),
   );
   if (!isSet || valueAt(document, ['layers', 'home']) === true) return [];
-  return [{ path, text: 'expected layers: {home: true} too' }];
+  return [{ path, text: 'requires layers.home' }];
 }
 
 /** Settings that would have no effect without their layer. */
@@ -94,7 +94,7 @@ function idleMistakes(document: unknown): Mistake[] {
     .filter(
       ({ path, layer }) => isSet(valueAt(document, path)) && valueAt(document, ['layers', layer]) !== true,
     )
-    .map(({ path, layer }) => ({ path, text: `expected layers: {${layer}: true} too` }));
+    .map(({ path, layer }) => ({ path, text: `requires layers.${layer}` }));
 }
 
 function archiveMistakes(document: unknown): Mistake[] {
@@ -104,11 +104,11 @@ function archiveMistakes(document: unknown): Mistake[] {
     if (snapshot === undefined || valueAt(document, ['base', key]) === undefined) continue;
     mistakes.push({
       path: ['base', key],
-      text: 'expected no mirror together with a snapshot, which has its own',
+      text: 'cannot be combined with base.snapshot, which has its own mirror',
     });
   }
   if (typeof snapshot === 'string' && /^\d{8}T\d{6}Z$/.test(snapshot) && !isTime(snapshot)) {
-    mistakes.push({ path: ['base', 'snapshot'], text: `expected a time that exists, found ${snapshot}` });
+    mistakes.push({ path: ['base', 'snapshot'], text: `expected a valid date and time, found ${snapshot}` });
   }
   return mistakes;
 }
@@ -138,7 +138,7 @@ function fileMistakes(document: unknown): Mistake[] {
     if (inFile !== -1)
       mistakes.push({
         path: [...path, 'path'],
-        text: `expected a path in a folder: files[${inFile}] creates a file there`,
+        text: `expected a path in a folder, but files[${inFile}] creates a file there`,
       });
     if (place === '/etc/clusteros/node.yaml') {
       mistakes.push({
@@ -149,7 +149,7 @@ function fileMistakes(document: unknown): Mistake[] {
     if (String(valueAt(file, ['text']) ?? '').includes('PRIVATE KEY-----')) {
       mistakes.push({
         path: [...path, 'text'],
-        text: 'expected no private key: secrets belong in the seed, not in an image',
+        text: 'private keys are not allowed: secrets belong in the seed, not in an image',
       });
     }
     return mistakes;

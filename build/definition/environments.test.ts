@@ -55,7 +55,7 @@ test('a file of another form is refused with its cause and the command for the r
     [`@EXPLICIT\n${URL}#${DIGEST.slice(32)}`, /MD5.*--sha256/],
     [`@EXPLICIT\n${URL}#${DIGEST}\n# pip a @ https://b/a.whl#sha256=${DIGEST}`, /would not be installed/],
     [`${URL}#${DIGEST}`, /@EXPLICIT/],
-    [`--extra-index-url https://b/simple\n${PIP}`, /^line 1: .*option for another index/],
+    [`--extra-index-url https://b/simple\n${PIP}`, /^line 1: .*option selects another index/],
     [`-e .\n${PIP}`, /--no-emit-project/],
     ['ipykernel==7.0', /no digest.*--generate-hashes/],
     ['ipykernel>=7', /no exact version/],

@@ -50,7 +50,7 @@ export async function readEnvironments(locks: Readonly<Record<string, string>>, 
 
 async function readLock(file: string) {
   const status = await files.statOrUndefined(file);
-  if (!status?.isFile()) return 'expected a lock file, but there is none';
+  if (!status?.isFile()) return 'lock file not found';
   if (status.size > LARGEST) return 'expected at most 4 MiB';
   const { text, reason } = readText(await files.readBytes(file));
   return text === undefined ? reason : parseLock(text);
@@ -77,13 +77,16 @@ export function parseLock(text: string): Omit<LockedEnvironment, 'name'> | strin
     else if (!WITHOUT_EFFECT.test(line)) {
       const pasted = pastedIn(line)?.replace(/ in column \d+/, '');
       const cause =
-        pasted === undefined ? OTHER_LINES[tool].find(([it]) => it.test(line))?.[1] : `it has ${pasted}`;
+        pasted === undefined ? OTHER_LINES[tool].find(([it]) => it.test(line))?.[1] : `it contains ${pasted}`;
       // The line is not shown: an address may have a password.
-      return `line ${number}: expected ${cause === undefined ? `${form.expected}, as from ${form.command}` : `${form.expected}; ${cause}`}`;
+      return (
+        `line ${number}: expected ` +
+        `${cause === undefined ? `${form.expected}, as written by ${form.command}` : `${form.expected}; ${cause}`}`
+      );
     }
     number += written.split('\n').length;
   }
   return lines.some((line) => form.kernel.test(line))
     ? { tool, lines }
-    : 'expected the package ipykernel too';
+    : 'the lock file must include ipykernel';
 }

@@ -20,9 +20,9 @@ function nameMistake(path: string): string | undefined {
     const name = CHARACTER_NAMES[character] ?? 'an invisible character';
     return `expected a path without ${name} (${codePointOf(character)})`;
   }
-  if (path.endsWith(' ')) return 'expected a path without a space at its end';
+  if (path.endsWith(' ')) return 'expected a path without a trailing space';
   if (path.includes('/.wh.'))
-    return 'expected no name that starts with .wh., which deletes a file in a container image';
+    return 'names must not start with .wh., which deletes a file in a container image';
   if (path.split('/').some((name) => Buffer.byteLength(name) > LONGEST_NAME))
     return `expected names of at most ${LONGEST_NAME} bytes`;
   return Buffer.byteLength(path) > LONGEST_PATH
@@ -63,7 +63,7 @@ export const fileSchema = z
       .string()
       .max(1 << 20, 'expected at most 1 MiB of text')
       .optional()
-      .describe('The content.'),
+      .describe("The file's content."),
     source: z
       .string()
       .min(1)

@@ -1,3 +1,4 @@
+import { count } from '../../agent/base/plural.ts';
 import { describeMistake, type PlacedMistake } from '../../settings/mistakes.ts';
 import { LARGEST_DOCUMENT } from '../../settings/yaml.ts';
 import { OperatorError } from '../errors.ts';
@@ -30,7 +31,7 @@ export async function readDocumentFile(
   if (!status?.isFile()) {
     throw new OperatorError({
       code: `${name}.missing`,
-      message: status === undefined ? `there is no ${name} ${file}` : `${file} is not a file`,
+      message: status === undefined ? `${name} ${file} not found` : `${file} is not a file`,
       fix: create,
     });
   }
@@ -50,7 +51,7 @@ export function invalidDocument(
   if (mistakes.length > MOST_SHOWN) lines.push(`... and ${mistakes.length - MOST_SHOWN} more`);
   return new OperatorError({
     code: `${name}.invalid`,
-    message: `${mistakes.length === 1 ? 'one mistake' : `${mistakes.length} mistakes`} in the ${name} ${file}`,
+    message: `${count(mistakes.length, 'error')} in the ${name} ${file}`,
     evidence: lines.join('\n'),
     fix: `correct ${mistakes.length === 1 ? 'this line' : 'these lines'}; for all settings, see: ${manual}`,
   });

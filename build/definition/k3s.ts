@@ -79,20 +79,22 @@ export function k3sMistakes(document: unknown): Mistake[] {
     const list = `${RELEASES}/${encodeURIComponent(version)}/sha256sum-amd64.txt`;
     mistakes.push({
       path: ['k3s', 'version'],
-      text: `expected k3s.sha256 with binary and images too: ${list} has them, in the lines ${ASSETS.amd64.binary} and ${ASSETS.amd64.images}`,
+      text:
+        `requires k3s.sha256.binary and k3s.sha256.images: copy them from the lines ${ASSETS.amd64.binary} ` +
+        `and ${ASSETS.amd64.images} of ${list}`,
     });
   }
   const images = valueAt(document, ['images']);
   if (!Array.isArray(images) || images.length === 0) return mistakes;
   if (valueAt(document, ['layers', 'k3s']) !== true)
-    mistakes.push({ path: ['images'], text: 'expected layers: {k3s: true} too: only k3s uses them' });
+    mistakes.push({ path: ['images'], text: 'requires layers.k3s' });
   const taken = new Set([inImage(String(valueAt(document, ['k3s', 'images']) ?? ASSETS.amd64.images))]);
   for (const [index, source] of images.entries()) {
     const place = inImage(String(source));
     if (taken.has(place))
       mistakes.push({
         path: ['images', index],
-        text: `expected another name: ${path.basename(place)} is there already`,
+        text: `duplicate file name ${path.basename(place)}`,
       });
     taken.add(place);
   }

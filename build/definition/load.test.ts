@@ -99,7 +99,7 @@ for (const [name, text, expected] of [
   [
     'a file below a file',
     'files: [{path: /a, text: x}, {path: /a/b, text: y}]',
-    /files\[1\].path: expected a path in a folder: files\[0\] creates a file there/,
+    /files\[1\].path: expected a path in a folder, but files\[0\] creates a file there/,
   ],
   ['neither text nor source', 'files: [{path: /a}]', /either text or source, found neither/],
   ['the file of the settings', 'files: [{path: /etc/clusteros/node.yaml, text: x}]', /generated from node:/],
@@ -109,7 +109,7 @@ for (const [name, text, expected] of [
     /secrets belong in the seed/,
   ],
   ['a package twice', 'packages: [htop, htop]', /1:18: packages\[1\]: htop is listed twice/],
-  ['an option as package', 'packages: ["--reinstall"]', /expected the name of a package/],
+  ['an option as package', 'packages: ["--reinstall"]', /expected a package name/],
   ['a port twice', 'node: {gossip: {port: 7373}}', /node.gossip.port: .*7373 belongs to consensus.peer_port/],
   [
     "a port on that of Serf's RPC, which every node rejects",
@@ -117,20 +117,24 @@ for (const [name, text, expected] of [
     /node.gossip.port: expected another port: 7950 belongs to gossip.rpc_port/,
   ],
   ['a reserved port', 'node: {gossip: {port: 6443}}', /6443 belongs to the Kubernetes API/],
-  ['the range of the pods', 'node: {mesh: {range: 10.44.0.0/17}}', /overlaps 10.44.0.0\/16, the pods/],
+  [
+    'the range of the pods',
+    'node: {mesh: {range: 10.44.0.0/17}}',
+    /overlaps 10.44.0.0\/16, the Kubernetes pod range/,
+  ],
   [
     'a range around the services',
     'node: {mesh: {range: 10.0.0.0/8}}',
-    /overlaps 10.43.0.0\/16, the services/,
+    /overlaps 10.43.0.0\/16, the Kubernetes service range/,
   ],
   ['a range with host bits', 'node: {mesh: {range: 10.42.1.0/16}}', /expected a private IPv4 range/],
   ['the order to begin', 'node: {consensus: {bootstrap: true}}', /node.consensus.bootstrap: unknown key/],
   [
     'a snapshot beside a mirror',
     'base: {mirror: "http://m/debian", snapshot: 20260101T000000Z}',
-    /no mirror together with a snapshot/,
+    /cannot be combined with base\.snapshot/,
   ],
-  ['a day that never was', 'base: {snapshot: 20260231T000000Z}', /expected a time that exists/],
+  ['a day that never was', 'base: {snapshot: 20260231T000000Z}', /expected a valid date and time/],
   ['a password in a mirror', 'base: {mirror: "http://u:p@m/debian"}', /without a password/],
   ['a misspelt shorthand', 'base: debain-12', /^1:1: base: expected one of .*did you mean debian-12\?/],
   ['a newer version', 'version: 2\nname: lab\nnever: seen', /^1:1: .*newer Cluster-OS.*reads version 1$/],
@@ -139,26 +143,30 @@ for (const [name, text, expected] of [
   [
     'another release of k3s without its digests',
     'k3s: {version: v1.36.6+k3s1}',
-    /k3s.sha256 with binary and images too: https:\S+v1.36.6%2Bk3s1\/sha256sum-amd64.txt has them/,
+    /requires k3s.sha256.binary and k3s.sha256.images: copy .* of https:\S+v1.36.6%2Bk3s1\/sha256sum-amd64.txt/,
   ],
   ['a version that is no release', 'k3s: {version: 1.37.2}', /expected a release such as v/],
-  ['a short digest', 'k3s: {sha256: {binary: abc}}', /expected a SHA-256: 64 digits/],
+  ['a short digest', 'k3s: {sha256: {binary: abc}}', /expected a SHA-256 digest: 64 lowercase hex digits/],
   ['a password in a source', 'k3s: {binary: "https://u:p@m/k3s"}', /without a password/],
   [
     'a server of home directories without the layer',
     'node: {workloads: {home: {server: n1}}}',
-    /layers: {home: true} too/,
+    /requires layers\.home/,
   ],
-  ['notebooks without the layer', 'node: {expose: {jupyter: 443}}', /layers: {jupyterhub: true} too/],
-  ['a driver without the layer', 'nvidia: {branch: 535}', /layers: {nvidia: true} too/],
+  ['notebooks without the layer', 'node: {expose: {jupyter: 443}}', /requires layers\.jupyterhub/],
+  ['a driver without the layer', 'nvidia: {branch: 535}', /requires layers\.nvidia/],
   ['a network of version 1', 'seed: {network: {version: 1}}', /version 1 goes into the file network-config/],
-  ['notebooks without SLURM', 'layers: {jupyterhub: true, slurm: false}', /without the layer slurm or k3s/],
-  ['images without k3s', 'images: [app.tar]', /expected layers: {k3s: true} too/],
-  ['an image that is no archive', 'layers: {k3s: true}\nimages: [app.img]', /name ends in .tar, .tar.gz/],
+  [
+    'notebooks without SLURM',
+    'layers: {jupyterhub: true, slurm: false}',
+    /requires layers\.slurm or layers\.k3s/,
+  ],
+  ['images without k3s', 'images: [app.tar]', /requires layers\.k3s/],
+  ['an image that is no archive', 'layers: {k3s: true}\nimages: [app.img]', /ending in .tar, .tar.gz/],
   [
     'two images of one name',
     'layers: {k3s: true}\nimages: [a/x.tar, b/x.tar]',
-    /images\[1\].*x.tar is there/,
+    /images\[1\].*duplicate file name x.tar/,
   ],
   ['root as user', 'seed: {user: root}', /expected a user other than root/],
   [
@@ -215,7 +223,7 @@ test('the files of k3s are found relative to the definition, and missing ones ar
   });
   const file = path.join(folder, 'cluster.yaml');
   await assert.rejects(loadDefinition(file), {
-    evidence: `${file}:3:10: images[0]: expected a file, but there is none at ${path.join(folder, 'app.tar')}`,
+    evidence: `${file}:3:10: images[0]: file ${path.join(folder, 'app.tar')} not found`,
   });
   await writeFile(path.join(folder, 'app.tar'), '');
   const { k3s, images } = await loadDefinition(file);
@@ -244,7 +252,7 @@ test('secrets are kept out of images, by content, name, link target and path', a
     assert.ok(error instanceof OperatorError);
     const lines = (error.evidence ?? '').split('\n');
     assert.equal(lines.length, 5, lines.join());
-    for (const line of lines) assert.match(line, /expected no secret/);
+    for (const line of lines) assert.match(line, / is .*: secrets belong in the seed/);
     assert.ok(!lines.some((line) => line.includes(key)));
     return true;
   });
@@ -260,10 +268,10 @@ test('all unusable sources are reported together', async (t) => {
   await assert.rejects(loadDefinition(path.join(folder, 'cluster.yaml')), (error: OperatorError) => {
     assert.equal(error.code, 'definition.invalid');
     assert.equal(error.evidence?.split('\n').length, 4);
-    assert.match(error.evidence ?? '', /:2:\d+: files\[0\]\.source: .*none at .*gone/);
+    assert.match(error.evidence ?? '', /:2:\d+: files\[0\]\.source: file .*gone not found/);
     assert.match(
       error.evidence ?? '',
-      /UTF-8.*binary[\s\S]*no secret, but .* is a private key[\s\S]*is a folder/,
+      /UTF-8.*binary[\s\S]* is an SSH private key: secrets belong[\s\S]*is a folder/,
     );
     return true;
   });

@@ -91,7 +91,7 @@ export function checkDefinition(bytes: Uint8Array):
 }
 
 function noSecret(file: string, secret: string): string {
-  return `expected no secret, but ${file} is ${secret}: secrets belong in the seed, not in an image`;
+  return `${file} is ${secret}: secrets belong in the seed, not in an image`;
 }
 
 /** The files that the build takes as they are, by their absolute paths, and which of them do not exist. */
@@ -110,7 +110,7 @@ async function placeLargeFiles({ k3s, images, layers }: Settings, folder: string
   const missing: Mistake[] = [];
   for (const { path: at, file } of layers.k3s ? named : []) {
     if (file === undefined || isUrl(file) || (await files.statOrUndefined(file))?.isFile()) continue;
-    missing.push({ path: at, text: `expected a file, but there is none at ${file}` });
+    missing.push({ path: at, text: `file ${file} not found` });
   }
   return { missing, settings };
 }
@@ -130,7 +130,7 @@ async function readSources(settings: Settings, folder: string): Promise<(Defined
       try {
         const status = await files.statOrUndefined(file);
         if (status?.isDirectory()) return `expected a file to copy, but ${file} is a folder; list its files`;
-        if (!status?.isFile()) return `expected a file to copy, but there is none at ${file}`;
+        if (!status?.isFile()) return `file ${file} not found`;
         // Of what is no text, such as MUNGE's key, the name says more than the bytes; a link has its target's name too.
         const named = [file, await places.realPlace(file), target].map(secretByName).find(Boolean);
         if (named !== undefined) return noSecret(file, named);
@@ -141,7 +141,7 @@ async function readSources(settings: Settings, folder: string): Promise<(Defined
         if (secret !== undefined) return noSecret(file, secret);
         return { path: target, mode: bits, text: content };
       } catch (error) {
-        return error instanceof OperatorError ? error.message : `expected text in UTF-8 in ${file}`;
+        return error instanceof OperatorError ? error.message : `${file} is not valid UTF-8`;
       }
     }),
   );

@@ -5,7 +5,7 @@ type Forms = readonly (readonly [RegExp, string])[];
 const UV = 'uv export --no-emit-project --format requirements.txt --output-file requirements.txt';
 const COMPILE = 'uv pip compile --generate-hashes --python-platform linux';
 const CONDA = 'on Linux, in that environment, run: conda list --explicit --sha256 >conda.lock';
-const WITH_HASHES = `write it by ${COMPILE}, pip-compile --generate-hashes, pipenv requirements --hash or poetry export`;
+const WITH_HASHES = `generate it with ${COMPILE}, pip-compile --generate-hashes, pipenv requirements --hash or poetry export`;
 
 export const OTHER_FILES: Forms = [
   [/^[ {]*"_meta"\s*:/m, 'this is a Pipfile.lock; convert it: pipenv requirements --hash >requirements.txt'],
@@ -23,7 +23,8 @@ export const OTHER_FILES: Forms = [
   ],
   [
     /^environments:/m,
-    `this is a pixi.lock; expected an explicit list of conda: pixi workspace export conda-explicit-spec FOLDER, conda create --name NAME --file that list, and ${CONDA}`,
+    'this is a pixi.lock; expected an explicit conda list: pixi workspace export conda-explicit-spec FOLDER, ' +
+      `conda create --name NAME --file that list, and ${CONDA}`,
   ],
   [
     /^package:/m,
@@ -31,16 +32,17 @@ export const OTHER_FILES: Forms = [
   ],
   [
     /^(dependencies|channels):/m,
-    `this is an environment.yml of conda; expected an explicit list: conda env create --file environment.yml, and ${CONDA}`,
+    `this is a conda environment.yml; expected an explicit list: conda env create --file environment.yml, and ${CONDA}`,
   ],
-  [/^# packages in environment at|^[\w.-]+=[\w.+!]+=\w+$/m, `this list of conda has no addresses; ${CONDA}`],
+  [/^# packages in environment at|^[\w.-]+=[\w.+!]+=\w+$/m, `this conda list has no URLs; ${CONDA}`],
   [
     /^# pip \S+ @ /m,
-    'it has packages of pip in comments (conda-lock), which would not be installed: take them from conda, or delete those lines',
+    'it lists pip packages in comments (conda-lock), which would not be installed: install them from conda, or ' +
+      'delete those lines',
   ],
   [
     /^# WARNING: The following packages were not pinned/m,
-    'pip-compile left out packages that pip needs: run it again with --allow-unsafe',
+    'pip-compile omitted packages that pip needs: rerun it with --allow-unsafe',
   ],
 ];
 
@@ -48,29 +50,27 @@ export const OTHER_LINES: Readonly<Record<'pip' | 'conda', Forms>> = {
   pip: [
     [
       /^(-i|--(extra-)?index-url|-f|--find-links|--trusted-host|--no-index)/,
-      'an option for another index, but the build fetches only from PyPI: delete the line if PyPI has these packages (pip-compile --no-emit-options)',
+      'this option selects another index, but the build uses only PyPI: delete the line if PyPI has these ' +
+        'packages (pip-compile --no-emit-options)',
     ],
     [
       /^(-e|--editable|\.|\/|file:)/,
       'a local project has no digest: delete the line (uv export --no-emit-project)',
     ],
-    [
-      /^(-[rc]|--requirement|--constraint)/,
-      `an option that includes another file; make one of both: ${COMPILE}`,
-    ],
-    [/^--hash/, 'a digest without its package: end the line before it with a backslash'],
-    [/^-/, 'an option of pip, which the build does not pass on: delete the line'],
-    [/^https:\S+\.(conda|tar\.bz2)/, 'a package of conda: expected the line @EXPLICIT above it'],
-    [/^([\w.[\],-]+ ?@|[\w+]+:\/\/)/, 'a package from an address, but the build fetches only from PyPI'],
+    [/^(-[rc]|--requirement|--constraint)/, `this option includes another file; merge the two: ${COMPILE}`],
+    [/^--hash/, 'this digest has no package: end the previous line with a backslash'],
+    [/^-/, 'this pip option is not supported: delete the line'],
+    [/^https:\S+\.(conda|tar\.bz2)/, 'this is a conda package: add the line @EXPLICIT above it'],
+    [/^([\w.[\],-]+ ?@|[\w+]+:\/\/)/, 'the package comes from a URL, but the build uses only PyPI'],
     [/^(?!.*--hash)\w[\w.[\],-]*==/, `the package has no digest; ${WITH_HASHES}`],
     [/^\w[\w.[\],-]* ?($|[<>~!;])/, `the package has no exact version; ${WITH_HASHES}`],
-    [/--hash=(?!sha256:)/, 'a digest is no SHA-256'],
+    [/--hash=(?!sha256:)/, 'a digest is not SHA-256'],
     [/--hash=sha256:(?![0-9a-f]{64}( |$))/, 'a digest is wrapped or truncated'],
   ],
   conda: [
-    [/^\w+:\/\/[^/\s]*@/, 'the address has a password, which must not reach an image'],
+    [/^\w+:\/\/[^/\s]*@/, 'the URL contains a password, which must not end up in an image'],
     [/\/(osx|win|linux)-(?!64\/)\w+\/|\/(osx|win)-64\//, `the package is for another platform; ${CONDA}`],
-    [/#(md5:)?[0-9a-f]{32}$/, `the digest is an MD5, as conda-lock and --md5 write it; ${CONDA}`],
+    [/#(md5:)?[0-9a-f]{32}$/, `the digest is MD5, as written by conda-lock and --md5; ${CONDA}`],
     [/\.(conda|tar\.bz2)$/, `the package has no digest; ${CONDA}`],
   ],
 };

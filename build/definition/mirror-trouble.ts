@@ -47,7 +47,7 @@ export function releaseTrouble(
   const isOwnKeyring = baseOf(apt)?.keyring !== apt.keyring;
   if (/EXPKEYSIG|KEYEXPIRED|\bExpired on\b/.test(said)) {
     const fix = isOwnKeyring
-      ? `put the archive's current key into ${pasteable([apt.keyring])}`
+      ? `add the archive's current key to ${pasteable([apt.keyring])}`
       : `update the keyring: ${renew}`;
     return trouble(
       'mirror.signature',
@@ -61,7 +61,7 @@ export function releaseTrouble(
     `the archive's signature is not trusted by ${apt.keyring}`,
     isOwnKeyring
       ? 'set base.keyring and base.mirror to a matching pair'
-      : `set base.keyring if the mirror signs with a key of its own; otherwise update the keyring: ${renew}`,
+      : `set base.keyring if the mirror signs with its own key; otherwise update the keyring: ${renew}`,
   );
 }
 
@@ -70,7 +70,10 @@ export function wayPast(apt: AptSources, url: string, words?: readonly string[])
   const base = baseOf(apt);
   if (base === undefined) return 'choose another mirror: --mirror URL, or base.mirror in the definition';
   if ([base.mirror, base.securityMirror].some((official) => url.startsWith(`${official}/`))) {
-    return `check the proxy, if there is one; if the support of ${base.name} has ended, set a newer base, or base.snapshot, in the definition`;
+    return (
+      `check the proxy, if any; if ${base.name} has reached end of life, set a newer base or base.snapshot in the ` +
+      'definition'
+    );
   }
   if (url.includes(`/dists/${base.suite}-security/`)) {
     return `set base.security_mirror in the definition, such as ${base.securityMirror}`;

@@ -67,7 +67,7 @@ function mirrorsOf(
       throw new OperatorError({
         code: 'flag.invalid',
         message: `invalid value for --mirror: ${shown(flag)}`,
-        fix: `give an http or https address, such as ${base.mirror}`,
+        fix: `pass an http or https URL, such as ${base.mirror}`,
       });
     }
     const mirror = flag.replace(/\/+$/, '');

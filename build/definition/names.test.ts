@@ -27,7 +27,7 @@ test('a path may have spaces, backslashes and any letters; what it may not have 
     ['a\nb', /a line break/],
     ['a\u00a0b', /a no-break space/],
     ['a\u200bb', /invisible character \(U\+200B\)/],
-    ['a ', /a space at its end/],
+    ['a ', /a trailing space/],
     ['.wh.passwd', /\.wh\./],
     ['\u00fc'.repeat(128), /at most 255 bytes/],
   ] as const)
@@ -39,7 +39,7 @@ test('seed.user may be the name of a group, but not the account of a program', (
     assert.equal(said({ seed: { user } }), '');
   const ofLayers = ALL_LAYERS.flatMap(({ users = [] }) => users.map(({ name }) => name));
   for (const user of ['slurm', 'backup', 'nobody', '_apt', 'systemd-network', ...ofLayers])
-    assert.match(said({ seed: { user } }), /seed.user: expected another name: a program/, user);
+    assert.match(said({ seed: { user } }), /seed.user: expected another name: the image uses this one/, user);
 });
 
 test('accounts and groups that a node would not create are mistakes of the definition', () => {

@@ -44,7 +44,7 @@ function overlapMistakes(device: Device, document: unknown): Mistake[] {
 function nameMistakes({ id, keys }: Device, document: unknown): Mistake[] {
   const name = keys['set-name'] ?? id;
   const isTaken = name !== 'wg0' && name === valueAt(document, ['node', 'mesh', 'interface']);
-  return isTaken ? [{ path: [], text: 'expected another name: node.mesh.interface has it' }] : [];
+  return isTaken ? [{ path: [], text: 'this name is already used by node.mesh.interface' }] : [];
 }
 
 /** What came after netplan 0.106. */
@@ -62,7 +62,7 @@ function tooNewMistakes({ kind, keys }: Device): Mistake[] {
   const paths = NEW_KINDS.includes(kind) ? [[]] : [...newIn(keys), ...ofVrf.map((key) => [key])];
   return paths.map((path) => ({
     path,
-    text: 'not supported by netplan 0.106 of Debian 12; use base: debian-13',
+    text: 'not supported by netplan 0.106 in Debian 12; use base: debian-13',
   }));
 }
 

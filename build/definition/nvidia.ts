@@ -59,7 +59,7 @@ export function nvidiaDriver({ nvidia, base: wanted }: Definition, base: BasePro
   const [usual, older] = known.map(([it]) => it);
   throw new OperatorError({
     code: 'nvidia.branch',
-    message: `${base.name} has no branch ${branch} of NVIDIA's driver with ${nvidia.modules} modules`,
+    message: `${base.name} has no NVIDIA driver branch ${branch} with ${nvidia.modules} modules`,
     fix: `set nvidia.branch to ${usual}, or to ${older} with proprietary modules; or add NVIDIA's repository to base.repositories`,
   });
 }

@@ -16,23 +16,26 @@ export const componentSchema = z.string().regex(/^[\w][\w.+/-]*$/, 'expected one
 export function repositorySchema<Url extends z.ZodType<string>>(url: Url) {
   return z
     .strictObject({
-      url: url.describe('Address of the repository: the first word after deb and its options.'),
+      url: url.describe('Repository URL: the first word after deb and its options.'),
       suite: z
         .string()
         .regex(/^[\w.+/-]+$/, 'expected a suite such as stable, or / for a flat repository')
-        .describe('Such as stable or trixie; / for a flat repository.'),
-      components: z.array(componentSchema).optional().describe('Default: main; none for a flat repository.'),
+        .describe('Suite, such as stable or trixie; / for a flat repository.'),
+      components: z
+        .array(componentSchema)
+        .optional()
+        .describe('Components. Default: main; none for a flat repository.'),
       key: z
         .string('expected the file with the public key that signs the repository')
         .regex(
           /^(?!\w+:\/\/).+$/,
-          'expected a file: download the key, check its fingerprint, and keep it here',
+          'expected a file: download the key, check its fingerprint, and save it next to the definition',
         )
-        .describe('File with the public OpenPGP key that signs it, relative to this definition.'),
+        .describe('File with the public OpenPGP key that signs the repository, relative to this definition.'),
     })
     .refine(({ suite, components = [] }) => !isFlat(suite) || components.length === 0, {
       path: ['components'],
-      error: 'expected no components: a suite that ends in / is flat',
+      error: 'a flat repository (a suite that ends in /) has no components',
     });
 }
 
@@ -51,8 +54,8 @@ export async function readRepositories(written: readonly Written[], folder: stri
       repositories.push({ uri, suite, components: isUsual ? ['main'] : components, key });
     } else {
       const text = status?.isFile()
-        ? `expected a public OpenPGP key of at most 64 KiB in ${file}, as from: gpg --armor --export FINGERPRINT`
-        : `expected a file with a key, but there is none at ${file}`;
+        ? `expected a public OpenPGP key of at most 64 KiB in ${file}, as written by: gpg --armor --export FINGERPRINT`
+        : `key file ${file} not found`;
       mistakes.push({ path: ['base', 'repositories', index, 'key'], text });
     }
   }

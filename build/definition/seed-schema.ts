@@ -30,14 +30,14 @@ const PASTED_BLANKS = /^[ \t]*[^\S \t]\s*/;
 
 /** `seed` in `cluster.yaml`. */
 export const seedSchema = z.strictObject({
-  hostname: hostName.optional().describe("Host name. Default: made from the machine's identity."),
+  hostname: hostName.optional().describe("Host name. Default: derived from the machine's identity."),
   user: checked(USER_NAME, 'expected a user name: lowercase letters, digits, - and _', userMistake)
     .default('clusteros')
-    .describe('Account for administrators; it may use sudo, and logs in with an SSH key only.'),
+    .describe('Administrator account. It may use sudo, and logs in only with an SSH key.'),
   ssh_authorized_keys: z
     .array(publicKey.overwrite((line) => line.replace(PASTED_BLANKS, '')))
     .default([])
-    .describe('Lines of authorized_keys: public keys that may log in.'),
+    .describe('Public keys that may log in, as authorized_keys lines.'),
   network: z
     .union([z.literal('dhcp'), networkSchema])
     .default('dhcp')
@@ -54,6 +54,7 @@ export const seedSchema = z.strictObject({
     .enum(['once', 'always'])
     .default('once')
     .describe(
-      'Whether a node applies user-data only from its first seed (once) or also from later ones (always). With always, whoever can attach a volume and restart the node is root.',
+      'Whether a node applies user-data only from its first seed (once) or also from later ones (always). With ' +
+        'always, anyone who can attach a volume and restart the node can become root.',
     ),
 });

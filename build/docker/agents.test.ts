@@ -36,14 +36,14 @@ test('the report names what is missing and on which node', () => {
   );
   assert.equal(
     pair(agent({ consensus: { place: 'voter', quorum: false, voters: [] } })),
-    'node2 sees no quorum',
+    'node2 has no quorum',
   );
   const dead = [
     { name: 'node1', status: 'alive' },
     { name: 'node2', status: 'failed' },
   ];
   assert.equal(pair(agent({ members: dead })), 'node2 sees 1 of 2 nodes');
-  assert.equal(pair(agent({ cluster: { uuid: 'two' } })), 'the nodes are in 2 clusters');
+  assert.equal(pair(agent({ cluster: { uuid: 'two' } })), 'the nodes are split into 2 clusters');
 });
 
 test('three nodes with one voter are incomplete', () => {

@@ -1,6 +1,7 @@
 /** What the agents in the containers say of themselves. */
 
 import { z } from 'zod';
+import { count } from '../../agent/base/plural.ts';
 import { targetVoters } from '../../agent/cluster/etcd/target-voters.ts';
 import { OperatorError } from '../errors.ts';
 import type { Engine } from './engine.ts';
@@ -119,15 +120,15 @@ export function lacking(agents: ReadonlyMap<string, AgentStatus | string>): stri
       const reason = agent.conditions?.find(({ state }) => state === agent.state)?.summary;
       return `${name} is ${agent.state}${reason === undefined ? '' : `: ${reason}`}`;
     }
-    if (!agent.consensus?.quorum) return `${name} sees no quorum`;
+    if (!agent.consensus?.quorum) return `${name} has no quorum`;
     const alive = aliveSeenBy(agent);
-    if (alive < agents.size) return `${name} sees ${alive} of ${agents.size} nodes`;
+    if (alive < agents.size) return `${name} sees ${alive} of ${count(agents.size, 'node')}`;
     const voters = agent.consensus.voters.length;
     const wanted = targetVoters(agents.size);
-    if (voters < wanted) return `${name} sees ${voters} of ${wanted} voters`;
+    if (voters < wanted) return `${name} sees ${voters} of ${count(wanted, 'voter')}`;
     clusters.add(agent.cluster?.uuid ?? '');
   }
-  return clusters.size > 1 ? `the nodes are in ${clusters.size} clusters` : undefined;
+  return clusters.size > 1 ? `the nodes are split into ${clusters.size} clusters` : undefined;
 }
 
 /** What keeps Kubernetes from running pods on each of these nodes, or undefined. Pure. */
@@ -146,7 +147,7 @@ export function lackingPods(agents: ReadonlyMap<string, AgentStatus | string>): 
     );
     if (stuck?.reason !== undefined) return `${name}: ${stuck.reason}`;
   }
-  return `Kubernetes has ${ready} of ${agents.size} nodes ready`;
+  return `Kubernetes has ${ready} of ${count(agents.size, 'node')} ready`;
 }
 
 /** Whether several nodes run and none of them hears another. Pure. */

@@ -57,7 +57,7 @@ export function chooseNode(nodes: readonly RunningNode[], cluster: string, named
   if (nodes.length === 0) throw noCluster(cluster);
   throw new OperatorError({
     code: 'docker.no-node',
-    message: `the quick cluster ${cluster} has no node ${named}`,
+    message: `node ${named} not found in quick cluster ${cluster}`,
     fix: `choose one of: ${nodes.map(({ name }) => name).join(', ')}`,
   });
 }
@@ -66,7 +66,7 @@ export function noCluster(cluster: string): OperatorError {
   return new OperatorError({
     code: 'docker.no-cluster',
     exit: 'missing',
-    message: `there is no quick cluster ${cluster} under this Docker engine`,
+    message: `quick cluster ${cluster} not found on this Docker engine`,
     fix: `start one: ${clusterCommand(cluster, 'up')}`,
   });
 }
@@ -96,7 +96,7 @@ export async function bringUp(
       if (known?.state === 'running') continue;
       if (known !== undefined) {
         await engine.run([known.state === 'paused' ? 'unpause' : 'start', known.container]);
-        say(`${node.name}: started again`);
+        say(`${node.name}: restarted`);
         continue;
       }
       // A container that was created but could not be started is there all the same.
@@ -202,7 +202,7 @@ async function nodeEnded(
     exit: 'boot',
     message: `the container of ${name} ${how}`,
     evidence: `${stdout}${stderr}`.trim() || 'its console is empty',
-    fix: `see its whole console: ${clusterCommand(cluster, 'logs', name)}`,
+    fix: `read the full console log: ${clusterCommand(cluster, 'logs', name)}`,
   });
 }
 

@@ -96,7 +96,7 @@ function unreachable(said: string, argv: readonly string[]): OperatorError {
   return new OperatorError({
     code: 'docker.not-running',
     exit: 'missing',
-    message: 'the Docker engine does not answer',
+    message: 'the Docker engine is not responding',
     evidence,
     fix: 'start it: sudo systemctl start docker (without systemd: sudo dockerd &)',
   });
@@ -107,7 +107,7 @@ const KNOWN: readonly { said: RegExp; code: string; message: string; fix: string
   {
     said: /Pool overlaps|invalid pool request|conflicts with network/i,
     code: 'docker.subnet',
-    message: 'the range of the quick cluster is in use on this machine',
+    message: "the quick cluster's subnet is already in use on this machine",
     fix: 'choose another with --subnet, such as 10.91.0.0/16, or remove the other network (docker network ls)',
   },
   {
@@ -120,13 +120,13 @@ const KNOWN: readonly { said: RegExp; code: string; message: string; fix: string
     said: /\/dev\/net\/tun.*no such file|error gathering device information/i,
     code: 'docker.device',
     message: 'this machine lacks a device that the nodes need',
-    fix: 'load the module of /dev/net/tun: sudo modprobe tun',
+    fix: 'load the tun module: sudo modprobe tun',
   },
   {
     said: /Address already in use/i,
     code: 'docker.address',
-    message: 'an address of the quick cluster is taken by another container',
-    fix: 'remove the other container from the network, or choose another range with --subnet',
+    message: "another container uses one of the quick cluster's addresses",
+    fix: 'remove the other container from the network, or choose another subnet with --subnet',
   },
 ];
 

@@ -71,14 +71,14 @@ const advice = async (engine: Engine, second?: Partial<AgentStatus>) =>
 
 test('the firewall is blamed only when a ping is lost', async () => {
   assert.match(await advice(LOST), /iptables/);
-  assert.match(await advice(engineSaying('')), /cluster status --name lab.* --limit 900$/);
+  assert.match(await advice(engineSaying('')), / --limit 900 \(.*cluster status --name lab\)$/);
 });
 
 test('different keys, and a node that knows its trouble, come before the network', async () => {
   const other = { cluster: { keyFingerprint: 'bb' } };
   assert.equal(
     differentKeys(apart(other)),
-    'the nodes hold different cluster keys: aa on node1; bb on node2',
+    'the nodes have different cluster keys: aa on node1; bb on node2',
   );
   assert.match(await advice(LOST, other), /cluster clean --name lab && /);
   const conditions = [{ code: 'config.invalid', state: 'misconfigured', summary: 'invalid settings' }];

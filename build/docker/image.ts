@@ -32,11 +32,11 @@ export async function findImage(engine: Engine, { named, output, say, definition
     const built = await newestArchive(output);
     if (built !== undefined) return await load(engine, built, say);
     if (await has(engine, OWN_TAG)) return OWN_TAG;
-    throw noImage(`there is no image in ${output}, and the engine has no ${OWN_TAG}`, definition);
+    throw noImage(`no image found in ${output}, and Docker has no image ${OWN_TAG}`, definition);
   }
   if ((await files.statOrUndefined(named))?.isFile()) return await load(engine, path.resolve(named), say);
   if (await has(engine, named)) return named;
-  throw noImage(`${named} is neither a file nor an image that the engine has`, definition);
+  throw noImage(`${named} is neither a file nor a Docker image`, definition);
 }
 
 function noImage(message: string, definition?: string): OperatorError {

@@ -7,7 +7,8 @@ import { clusterCommand, type RunningNode } from './spec.ts';
 type Agents = ReadonlyMap<string, AgentStatus | string>;
 
 const FIREWALL =
-  "the nodes cannot reach each other, not even by ping: look for a rule that drops traffic between containers (sudo iptables -S FORWARD), or restore Docker's rules: sudo systemctl restart docker";
+  'the nodes cannot reach each other, even by ping: look for a firewall rule that drops traffic between ' +
+  "containers (sudo iptables -S FORWARD), or restore Docker's rules: sudo systemctl restart docker";
 
 /** Which node holds which key, where they differ. Pure. */
 export function differentKeys(agents: Agents): string | undefined {
@@ -18,7 +19,7 @@ export function differentKeys(agents: Agents): string | undefined {
   const groups = [...Map.groupBy(held, ({ key }) => key)];
   if (groups.length < 2) return undefined;
   const words = groups.map(([key, group]) => `${key} on ${group.map(({ name }) => name).join(', ')}`);
-  return `the nodes hold different cluster keys: ${words.join('; ')}`;
+  return `the nodes have different cluster keys: ${words.join('; ')}`;
 }
 
 /** What to do when the time is up, and what the nodes say of the cause. */
@@ -30,7 +31,7 @@ export async function adviceFor(
 ): Promise<{ readonly fix: string; readonly evidence: readonly string[] }> {
   if (differentKeys(agents) !== undefined) {
     const afresh = `${clusterCommand(name, 'clean')} && ${commandAgain({})}`;
-    return { fix: `start again with one key, which erases the data of all nodes: ${afresh}`, evidence: [] };
+    return { fix: `recreate the cluster with one key (erases all node data): ${afresh}`, evidence: [] };
   }
   const answers = [...agents].flatMap(([node, agent]) =>
     typeof agent === 'string' ? [] : [{ node, agent }],
@@ -43,14 +44,14 @@ export async function adviceFor(
     if (stuck === undefined) continue;
     const status = `${clusterCommand(name, 'exec', node)} -- node-agent status`;
     const evidence = [`${node}: ${stuck.summary}`, stuck.evidence ?? [], refusals].flat();
-    return { fix: `${node} says how to resolve it: ${status}`, evidence };
+    return { fix: `follow the advice in the status of ${node}: ${status}`, evidence };
   }
   if (refusals.length === 0 && areApart(agents) && (await pingIsLost(engine, nodes))) {
     return { fix: FIREWALL, evidence: [] };
   }
   const longer = commandAgain({ '--limit': String(Math.max(300, Math.round(limitMs / 1000) * 3)) });
   return {
-    fix: `they keep trying (${clusterCommand(name, 'status')}); wait longer: ${longer}`,
+    fix: `wait longer: ${longer} (the nodes keep retrying; see ${clusterCommand(name, 'status')})`,
     evidence: refusals,
   };
 }

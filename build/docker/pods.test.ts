@@ -21,6 +21,6 @@ test('pods are refused before any node is made, with what is missing', async () 
   await assert.rejects(assertRunsPods(engine('k3s\nvxlan\n'), 'image:1'), { code: 'docker.no-k3s' });
   await assert.rejects(assertRunsPods(engine('vxlan\n'), 'image:1'), {
     code: 'docker.no-pods',
-    fix: 'sudo modprobe vxlan',
+    fix: 'run: sudo modprobe vxlan',
   });
 });

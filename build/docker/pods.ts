@@ -14,8 +14,10 @@ export async function assertRunsPods(engine: Engine, image: string, definition?:
     throw new OperatorError({
       code: 'docker.no-k3s',
       exit: 'missing',
-      message: 'this image has no k3s',
-      fix: `set layers: {k3s: true} in ${definition ?? 'cluster.yaml'}, and build it again: ${commandFor(definition, 'image', '--target', 'docker')}`,
+      message: 'this image has no k3s layer',
+      fix:
+        `set layers: {k3s: true} in ${definition ?? 'cluster.yaml'}, and rebuild: ` +
+        `${commandFor(definition, 'image', '--target', 'docker')}`,
     });
   }
   const { ok, reason, fix } = judgePods(stdout);

@@ -149,7 +149,7 @@ export function addressOf(subnet: string, number: number): string {
     throw new OperatorError({
       code: 'flag.invalid',
       message: `invalid value for --subnet: "${subnet}"`,
-      fix: `give a network of at least /25 with its first address, such as ${DEFAULT_SUBNET}`,
+      fix: `pass a /25 or larger network in CIDR form, such as ${DEFAULT_SUBNET}`,
     });
   }
   return formatIPv4(network.first + FIRST_ADDRESS + number - 1);

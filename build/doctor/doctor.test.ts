@@ -44,7 +44,7 @@ test('the report says what is missing, what needs it, and how to install it', ()
   assert.match(text, /memory +1 GiB available \(low/);
   assert.match(
     text,
-    /^pods +containers cannot run pods: .*br_netfilter.*; fix: sudo modprobe br_netfilter$/m,
+    /^pods +containers cannot run pods: .*br_netfilter.*; fix: run: sudo modprobe br_netfilter$/m,
   );
   assert.match(text, /building +no subordinate ids/);
   assert.match(text, /doctor --fix\nthis machine cannot build images; fix: usermod$/);
@@ -54,6 +54,6 @@ test('each part of the kernel that pods lack is named with its remedy', () => {
   assert.equal(judgePods('').ok, true);
   const { ok, reason, fix } = judgePods('vxlan\nmemory\n');
   assert.equal(ok, false);
-  assert.match(reason, /VXLAN.*, the control group memory is off$/);
-  assert.match(fix ?? '', /^sudo modprobe vxlan; start the kernel without cgroup_disable=memory/);
+  assert.match(reason, /VXLAN.*, the memory cgroup controller is disabled$/);
+  assert.match(fix ?? '', /^run: sudo modprobe vxlan; start the kernel without cgroup_disable=memory/);
 });

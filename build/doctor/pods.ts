@@ -6,15 +6,18 @@ import { SUDO_COMMAND, tryRun } from '../host.ts';
 
 /** What k3s uses of the kernel, by the word that {@link TRIAL} prints when it is missing. */
 const NEEDS: Readonly<Record<string, { readonly lacks: string; readonly fix: string }>> = {
-  overlay: { lacks: 'the kernel has no overlayfs', fix: 'sudo modprobe overlay' },
-  vxlan: { lacks: 'the kernel makes no VXLAN interface', fix: 'sudo modprobe vxlan' },
-  bridge: { lacks: 'the kernel makes no bridge', fix: 'sudo modprobe bridge' },
-  br_netfilter: { lacks: 'the kernel module br_netfilter is not loaded', fix: 'sudo modprobe br_netfilter' },
+  overlay: { lacks: 'the kernel has no overlayfs', fix: 'run: sudo modprobe overlay' },
+  vxlan: { lacks: 'the kernel cannot create VXLAN interfaces', fix: 'run: sudo modprobe vxlan' },
+  bridge: { lacks: 'the kernel cannot create bridges', fix: 'run: sudo modprobe bridge' },
+  br_netfilter: {
+    lacks: 'the kernel module br_netfilter is not loaded',
+    fix: 'run: sudo modprobe br_netfilter',
+  },
   ...Object.fromEntries(
     ['cpu', 'cpuset', 'memory', 'pids'].map((name) => [
       name,
       {
-        lacks: `the control group ${name} is off`,
+        lacks: `the ${name} cgroup controller is disabled`,
         fix: `start the kernel without cgroup_disable=${name}, and with cgroup_enable=${name}`,
       },
     ]),
@@ -52,7 +55,7 @@ export async function probePods(signal?: AbortSignal): Promise<PodsVerdict> {
     : {
         ok: false,
         reason: `not tested: ${stderr.trim().split('\n').at(-1)}`,
-        fix: `${SUDO_COMMAND} doctor`,
+        fix: `run: ${SUDO_COMMAND} doctor`,
       };
 }
 

@@ -50,7 +50,7 @@ test('every refusal has a fix', () => {
   const mounted = { ...stick, mountpoints: ['/media/x'] };
   assert.throws(() => assertFlashable(disksOf(mounted), '/dev/sdb', {}), { fix: /^unmount it first/ });
   assert.throws(() => assertFlashable(disks, '/dev/sda1', {}), {
-    message: /part of \/dev\/sda;/,
+    message: /partition of \/dev\/sda;/,
     fix: 'use /dev/sda',
   });
   assert.throws(() => assertFlashable(disks, '/dev/sdx', {}), {
@@ -130,10 +130,10 @@ test('the error for a path that is not a disk says what it is, with a fix', () =
     }
     return '';
   };
-  assert.match(said('/dev/sdx', 'nothing'), /no such device; choose one of these/);
+  assert.match(said('/dev/sdx', 'nothing'), /no such device; choose one of the devices above/);
   assert.match(said('/dev/mapper/vg0-root', 'block'), /a volume, a loop device/);
   assert.match(said('/dev/loop3', 'block'), /--allow-loop$/);
-  assert.match(said('/tmp/x.img', 'file'), /it is a file; the device comes first/);
+  assert.match(said('/tmp/x.img', 'file'), /it is a file; pass the device first/);
   assert.match(said('/dev/null', 'character'), /not a disk of this machine; choose one/);
 });
 
@@ -142,6 +142,6 @@ test('of two sticks with one serial, a path names one with a warning, and a link
   const [own, one] = disks;
   assert.ok(own && one);
   assert.match(twinWarning(disks, one, '/dev/sdb') ?? '', /same serial as \/dev\/sdc/);
-  assert.throws(() => twinWarning(disks, one, '/dev/disk/by-id/usb-Ultra_Fit_4C53-0:0'), /fits several/);
+  assert.throws(() => twinWarning(disks, one, '/dev/disk/by-id/usb-Ultra_Fit_4C53-0:0'), /matches several/);
   assert.equal(twinWarning(disks, own, '/dev/disk/by-id/ata-SYS'), undefined);
 });

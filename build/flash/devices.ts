@@ -102,16 +102,16 @@ export function assertFlashable(
       message:
         owner === undefined
           ? `${device} is not a disk of this machine${NO_DISK[kind] ?? ''}`
-          : `${device} is a part of ${owner.path}; only a whole device can be flashed`,
+          : `${device} is a partition of ${owner.path}; only a whole device can be flashed`,
       evidence: deviceTable(disks, rules),
       fix:
         owner !== undefined
           ? `use ${owner.path}`
           : /^\/dev\/loop\d/.test(device) && rules.allowLoop !== true
-            ? 'if it is the right one: --allow-loop'
+            ? 'if this is the right device, add --allow-loop'
             : kind === 'file'
-              ? 'the device comes first, then the image: flash DEVICE IMAGE'
-              : 'choose one of these',
+              ? 'pass the device first, then the image: flash DEVICE IMAGE'
+              : 'choose one of the devices above',
     });
   }
   const reasons = refusals(disk, rules);
@@ -124,7 +124,7 @@ export function assertFlashable(
     fix: builtIn
       ? disk.serial === undefined
         ? 'use another device: this one has no serial for --force-serial'
-        : `if it is the right one: ${pasteable(['--force-serial', disk.serial])}`
+        : `if this is the right device, add ${pasteable(['--force-serial', disk.serial])}`
       : disk.uses.length > 0 && !reasons.includes(SYSTEM)
         ? `unmount it first: sudo umount ${disk.path}*`
         : 'use another device',
@@ -142,7 +142,7 @@ export function twinWarning(disks: readonly Disk[], disk: Disk, named: string): 
   if (alike.length > 0) {
     throw new OperatorError({
       code: 'flash.device',
-      message: `${named} fits several devices: ${[disk, ...alike].map(({ path }) => path).join(', ')}`,
+      message: `${named} matches several devices: ${[disk, ...alike].map(({ path }) => path).join(', ')}`,
       evidence: deviceTable([disk, ...alike], {}),
       fix: 'name one by its path, or unplug the others',
     });

@@ -46,7 +46,7 @@ for (const kind of ['raw', 'zst'] as const) {
     }
     // What an earlier use left at the end would be found there.
     assert.ok(written.subarray(15 * MIB).every((byte) => byte === 0));
-    assert.match((await runCli(...argv)).stdout, /written and read back .*\nYou can remove the device/);
+    assert.match((await runCli(...argv)).stdout, /written and verified .*\nYou can remove the device/);
   });
 }
 

@@ -33,7 +33,7 @@ export async function flash(
     throw new DeviceFault(
       'too-small',
       `${device.path} is too small: it has ${bytesText(device.size)}, and the image needs ${bytesText(map.size)}`,
-      { fix: 'use a larger one' },
+      { fix: 'use a larger device' },
     );
   }
   const total = mappedBytes(map);

@@ -84,7 +84,7 @@ async function seedPartition(
   throw new OperatorError({
     code: 'flash.seed',
     message: 'the image has no CIDATA partition for the seed',
-    fix: 'flash an image of the target usb; with others put the seed on a second stick',
+    fix: 'flash an image built with --target usb, or put the seed on a second stick',
   });
 }
 
@@ -140,7 +140,7 @@ export async function assertSeedExists(seed: string): Promise<void> {
   throw new OperatorError({
     code: 'flash.seed',
     exit: 'missing',
-    message: status === undefined ? `there is no seed ${seed}` : `the folder ${seed} is empty`,
+    message: status === undefined ? `seed ${seed} not found` : `the folder ${seed} is empty`,
     fix: `create one: ${COMMAND} seed --format fat`,
   });
 }

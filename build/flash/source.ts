@@ -24,7 +24,7 @@ export async function openSource(image: string, named: string | false | undefine
     throw new OperatorError({
       code: 'flash.image',
       exit: 'missing',
-      message: `there is no image ${image}`,
+      message: `image ${image} not found`,
       fix: `build one: ${COMMAND} image --target usb`,
     });
   }

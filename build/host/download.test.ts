@@ -96,7 +96,7 @@ test('a file that the disk has no room for is refused before it is fetched', asy
   const huge: RequestListener = (_, response) => {
     response.writeHead(200, { 'content-length': 2 ** 50 }).write('x');
   };
-  await assert.rejects(fetched(t, huge), { code: 'disk.full', message: /1073741824 MiB does not fit/ });
+  await assert.rejects(fetched(t, huge), { code: 'disk.full', message: /1073741824 MiB required/ });
 });
 
 test('a stop ends a download at once, also between two connections', async (t) => {

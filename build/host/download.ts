@@ -85,7 +85,7 @@ async function assertRoom(folder: string, bytes: number): Promise<void> {
   throw new OperatorError({
     code: 'disk.full',
     exit: 'storage',
-    message: `a file of ${needed} MiB does not fit into ${folder}: ${present} MiB are free`,
+    message: `not enough space in ${folder}: ${needed} MiB required, ${present} MiB free`,
     fix: `free some space (${COMMAND} cache prune), or set CLUSTEROS_CACHE to a folder on another disk`,
   });
 }

@@ -77,7 +77,7 @@ export async function makeFolder(folder: string, mode?: number): Promise<void> {
       return await makeMissing(path.resolve(folder), mode);
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && tries < TRIES) continue;
-      throw storageError('file.unwritable', `cannot make the folder ${folder}`, cause);
+      throw storageError('file.unwritable', `cannot create the folder ${folder}`, cause);
     }
   }
 }
@@ -119,7 +119,7 @@ export async function makeWorkFolder(parent: string, label: string): Promise<str
       return await fs.mkdtemp(path.join(parent, `${label}.`));
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && tries < TRIES) continue;
-      throw storageError('file.unwritable', `cannot make a work folder in ${parent}`, cause);
+      throw storageError('file.unwritable', `cannot create a work folder in ${parent}`, cause);
     }
   }
 }
@@ -204,11 +204,11 @@ const STORAGE_REASONS: Readonly<Record<string, { reason: string; fix?: string }>
     fix: `free some space (${COMMAND} cache prune) or choose another folder`,
   },
   EDQUOT: {
-    reason: 'the disk quota is used up',
+    reason: 'disk quota exceeded',
     fix: `free some space (${COMMAND} cache prune) or choose another folder`,
   },
   ELOOP: { reason: 'symbolic links form a loop', fix: 'remove the link, or name the file itself' },
-  ENAMETOOLONG: { reason: 'the name is too long', fix: 'name the file, not what is in it' },
+  ENAMETOOLONG: { reason: 'the name is too long', fix: "pass the file's path, not its content" },
   EFBIG: {
     reason: 'the file is too large for the file system (FAT: 4 GiB)',
     fix: 'choose a folder on another file system',

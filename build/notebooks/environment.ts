@@ -184,7 +184,7 @@ async function fetchOne(
   throw new OperatorError({
     code: 'notebooks.download',
     exit: 'untrusted',
-    message: `${url} is not the recorded file: its SHA-256 differs`,
+    message: `checksum mismatch: ${url} is not the pinned file`,
     evidence: `sha256   ${found}\nexpected ${sha256}`,
     fix,
   });

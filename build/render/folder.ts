@@ -30,7 +30,7 @@ export async function renderFolder(plan: Plan, options: RenderOptions): Promise<
   if (plan.nvidia?.sources.length) {
     throw new OperatorError({
       code: 'nvidia.engine',
-      message: `Packer cannot build the layer nvidia on ${plan.base.name}: its modules are compiled in a stage of their own`,
+      message: `Packer cannot build the nvidia layer on ${plan.base.name}: its modules are compiled in a separate stage`,
       fix: `build with the direct engine: ${COMMAND} image`,
     });
   }

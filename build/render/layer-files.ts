@@ -101,6 +101,6 @@ function checkedPath(path: string): string {
   throw new OperatorError({
     code: 'render.name',
     message: `${JSON.stringify(path)} is not a plain absolute path`,
-    fix: 'give the path without . and .. and without double slashes',
+    fix: 'use a path without ., .. or double slashes',
   });
 }

@@ -36,7 +36,7 @@ export async function choosePacker(
       throw new OperatorError({
         code: 'flag.invalid',
         message: `invalid value for --packer-version: "${flag}"`,
-        fix: 'give a version such as 1.6.6 or 1.11',
+        fix: 'pass a version such as 1.6.6 or 1.11',
       });
     }
     return { version: notTooOld(version), from: '--packer-version' };
@@ -71,7 +71,7 @@ function notTooOld(version: PackerVersion): PackerVersion {
   if (major > 1 || (major === 1 && (minor > 6 || (minor === 6 && patch >= OLDEST.patch)))) return version;
   throw new OperatorError({
     code: 'packer.too-old',
-    message: `Packer ${versionText(version)} is too old: ${versionText(OLDEST)} is the first that can build this`,
+    message: `Packer ${versionText(version)} is too old: ${versionText(OLDEST)} or later is required`,
     fix: 'install a newer one from HashiCorp (Debian 12 has 1.6.6: apt-get install packer)',
   });
 }

@@ -28,11 +28,11 @@ export function chooseMachines(
     const nearest = nearestWord(unknown, [...known]);
     throw new OperatorError({
       code: 'machines.unknown',
-      message: `the inventory has no machine and no group ${unknown}`,
+      message: `no machine or group ${unknown} in the inventory`,
       fix:
         nearest === undefined
-          ? 'pass names, hosts or groups of the inventory, with commas between them'
-          : `did you mean ${nearest}?`,
+          ? 'pass a comma-separated list of names, hosts or groups from the inventory'
+          : `check the spelling; did you mean ${nearest}?`,
     });
   }
   const chosen = machines.filter(
@@ -44,7 +44,7 @@ export function chooseMachines(
   throw new OperatorError({
     code: 'machines.none',
     message: `no machine has the labels ${where}`,
-    fix: 'labels are set in the inventory, at machines and groups',
+    fix: 'set labels on machines or groups in the inventory',
   });
 }
 
@@ -62,8 +62,8 @@ export function namesIn(lists: readonly string[], where: string): ReadonlySet<st
   const words = items.flatMap((item) => {
     const pasted = pastedIn(item);
     if (ANSIBLE_PATTERN.test(item))
-      throw invalid(item, "Ansible's patterns are not taken; use commas, and --where for labels");
-    const list = pasted === undefined ? hostList(item) : `it has ${pasted}`;
+      throw invalid(item, 'Ansible patterns are not supported; use commas, and --where for labels');
+    const list = pasted === undefined ? hostList(item) : `it contains ${pasted}`;
     if (typeof list === 'string') throw invalid(item, list);
     count += list.count;
     if (count > MOST_HOSTS) throw invalid(item, TOO_MANY_HOSTS);

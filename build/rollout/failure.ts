@@ -38,7 +38,7 @@ export function failureOf(call: FailedCall): OperatorError {
     exit: 'command',
     message: 'the command was killed, and its shell with it',
     evidence,
-    fix: 'look for the reason in the journal of the machine: it may have run out of memory',
+    fix: "check the machine's journal: it may have run out of memory",
   });
 }
 
@@ -49,7 +49,7 @@ function notBegun({ machine, exitCode, stderr, asRoot }: FailedCall): OperatorEr
     return new OperatorError({
       code: 'ssh.host-key',
       exit: 'untrusted',
-      message: 'refused: its host key is not the one that it had before',
+      message: 'refused: its host key has changed',
       evidence: /^SHA256:\S+?(?=\.?$)/m.exec(stderr)?.[0] ?? last,
       fix: `if the machine was reinstalled, forget its old key: ${changed ?? 'ssh-keygen -R'}`,
     });

@@ -59,7 +59,10 @@ test('machines are chosen by name, host, range, group and labels', () => {
   assert.deepEqual(names({}), ['head.lab', 'node-1', 'node-2', 'big']);
   assert.deepEqual(names({ only: ['node-[1-2],10.0.0.9'] }), ['node-1', 'node-2', 'big']);
   assert.deepEqual(names({ only: ['rack'], where: '!gpu' }), ['node-1', 'node-2']);
-  assert.throws(() => names({ only: ['nod-1'] }), { code: 'machines.unknown', fix: 'did you mean node-1?' });
+  assert.throws(() => names({ only: ['nod-1'] }), {
+    code: 'machines.unknown',
+    fix: 'check the spelling; did you mean node-1?',
+  });
   assert.throws(() => names({ where: 'rack=r9' }), { code: 'machines.none' });
 });
 
@@ -115,7 +118,7 @@ test('--only refuses a range that has no hosts, instead of choosing fewer machin
 
 test("--only names Ansible's patterns, which it does not take", () => {
   for (const only of ['rack:!big', 'rack,!big', 'rack:&big', 'node-*', '~node'])
-    assert.throws(() => chooseMachines(machinesOf(LAB), { only: [only] }), /Ansible's patterns/);
+    assert.throws(() => chooseMachines(machinesOf(LAB), { only: [only] }), /Ansible patterns/);
 });
 
 test('accounts of a directory are taken, and none that could add a line to the settings of ssh', () => {

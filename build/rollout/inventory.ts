@@ -37,7 +37,7 @@ export interface Inventory {
 export const INVENTORY_NAME = 'machines.yaml';
 const INVENTORY = {
   name: 'inventory',
-  create: `pass another file with --inventory, or write one: docs/guides/machines.md shows how. For a folder of Ansible, pass the file of: ${AS_ONE_FILE}`,
+  create: `pass another file with --inventory, or write one: docs/guides/machines.md shows how. For an Ansible folder, pass the file written by: ${AS_ONE_FILE}`,
   manual: 'docs/guides/machines.md',
   largest: LARGEST_INVENTORY,
 } as const;

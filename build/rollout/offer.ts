@@ -73,6 +73,6 @@ export function takenOf(offer: Offer, result: RemoteResult): { readonly taken: r
     code: 'seed.refused',
     message: `the node refused ${refused.map(({ item }) => item).join(' and ')}`,
     evidence: refused.map(({ item, reason = 'no reason given' }) => `${item}: ${reason}`).join('\n'),
-    fix: 'docs/reference/node-yaml.md explains what a node accepts once it has a key',
+    fix: 'see docs/reference/node-yaml.md for what a node accepts once it has a key',
   });
 }

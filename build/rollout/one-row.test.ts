@@ -23,11 +23,11 @@ test('many machines share one row, which says how many are done and who is at wo
   );
   assert.deepEqual(said, [
     '3 machines',
-    '0 done; at work: n1',
-    '0 done; at work: n[1-2]',
-    '1 done; at work: n2',
+    '0 done; in progress: n1',
+    '0 done; in progress: n[1-2]',
+    '1 done; in progress: n2',
     '2 done',
-    '2 done; at work: n3',
+    '2 done; in progress: n3',
     '2 done, 1 failed',
   ]);
   assert.equal(outcome, '2 done, 1 failed');

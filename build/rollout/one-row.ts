@@ -16,7 +16,7 @@ export function inOneRow<T>(
   const counted = () => `${done} done${failed === 0 ? '' : `, ${failed} failed`}`;
   const run = (report: (detail: string) => void) => {
     const tell = () =>
-      report(`${counted()}${atWork.size === 0 ? '' : `; at work: ${foldHosts([...atWork])}`}`);
+      report(`${counted()}${atWork.size === 0 ? '' : `; in progress: ${foldHosts([...atWork])}`}`);
     return work({
       async step(name, one) {
         atWork.add(name);

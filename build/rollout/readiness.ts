@@ -27,7 +27,7 @@ export function prospectOf(facts: Facts): string {
     return root
       ? 'a node: status, seed, token, settings and agent work'
       : 'a node: status and changes need root';
-  if (agentInstalled) return 'node-agent is installed and does not run: see journalctl -u node-agent';
+  if (agentInstalled) return 'node-agent is installed but not running: see journalctl -u node-agent';
   const adoptable = systemd && arch === 'x86_64' && BASE_NAMES.some((name) => name === release);
   const reason = whyNoKexec(facts);
   const install = reason === undefined ? 'install replaces it by kexec' : `install is refused: ${reason}`;

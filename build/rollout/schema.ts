@@ -42,17 +42,14 @@ const shared = {
     .optional()
     .describe('Private SSH key, relative to this file. Default: ssh-agent and the keys in ~/.ssh.'),
   jump: jump.optional().describe('SSH server to connect through.'),
-  labels: labelsSchema.optional().describe('Labels such as rack: r1, by which --where chooses machines.'),
-  disk: installSchema.shape.disk
-    .unwrap()
-    .optional()
-    .describe('Which disk install takes, as in install.yaml.'),
+  labels: labelsSchema.optional().describe('Labels such as rack: r1, by which --where selects machines.'),
+  disk: installSchema.shape.disk.unwrap().optional().describe('The disk to install to, as in install.yaml.'),
   wipe: installSchema.shape.wipe.describe('Serials of disks whose data install may destroy, or all.'),
 };
 
 const machine = z.strictObject({
   host: host.describe('Host name or address, or a range of them.'),
-  name: label.optional().describe('What to call the machine. Default: its host.'),
+  name: label.optional().describe('Name of the machine. Default: its host.'),
   ...shared,
 });
 
@@ -63,15 +60,12 @@ const group = z.strictObject({
       z.union([host, machine]).transform((value) => (typeof value === 'string' ? { host: value } : value)),
     )
     .default([])
-    .describe('Hosts, or maps with a host and more.'),
+    .describe('Hosts, or maps with a host and its settings.'),
 });
 
 export const inventorySchema = z.strictObject({
   ...group.shape,
-  groups: z
-    .record(label, group)
-    .default({})
-    .describe('Machines with common settings, by the name of the group.'),
+  groups: z.record(label, group).default({}).describe('Groups of machines with common settings, by name.'),
 });
 
 export type InventoryDocument = z.output<typeof inventorySchema>;

@@ -153,7 +153,7 @@ async function runOn(
     throw new OperatorError({
       code: 'ssh.timeout',
       exit: 'command',
-      message: `the command did not end within ${Math.round((timeoutMs ?? 0) / 1000)} s, and was stopped`,
+      message: `the command did not exit within ${Math.round((timeoutMs ?? 0) / 1000)} s, and was stopped`,
       cause: error,
     });
   });
@@ -197,7 +197,7 @@ async function sendTo(
       code: known.code,
       exit: 'command',
       message: known.message,
-      fix: 'run the same command again in a while',
+      fix: 'wait a moment, then run the same command again',
     });
   const [began, isCut] = [stdout.includes('receiving'), (await connection?.isOpen()) === false];
   throw failureOf({ machine, exitCode, stderr, stdout, began, asRoot: true, isCut });
@@ -205,7 +205,7 @@ async function sendTo(
 
 /** By exit code, see {@link receivingShell}. */
 const RECEIVER_SAYS: Readonly<Record<number, { readonly code: string; readonly message: string }>> = {
-  74: { code: 'ssh.damaged', message: 'the file did not arrive as it was sent' },
+  74: { code: 'ssh.damaged', message: 'the file was corrupted in transit' },
   75: { code: 'ssh.busy', message: 'another rollout is sending the same file to this machine' },
 };
 

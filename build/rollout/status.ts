@@ -25,7 +25,7 @@ export function statusIn({ exitCode, stdout, stderr }: RemoteResult): AgentStatu
     code: 'node.silent',
     exit: 'command',
     message: status,
-    fix: 'look at its log: journalctl -u node-agent',
+    fix: 'check its log: journalctl -u node-agent',
   });
 }
 
@@ -34,6 +34,6 @@ export function notANode(): OperatorError {
     code: 'node.missing',
     exit: 'missing',
     message: 'this machine is not a node: it has no node-agent',
-    fix: `see what it is: ${COMMAND} rollout check`,
+    fix: `inspect it: ${COMMAND} rollout check`,
   });
 }

@@ -53,8 +53,8 @@ export function notReady({ state, conditions: [reason] = [] }: Pick<AgentStatus,
   return new OperatorError({
     code: 'node.not-ready',
     exit: 'command',
-    message: `it is installed, and ${state}: ${reason?.summary ?? 'it gives no reason'}`,
+    message: `it is installed but ${state}: ${reason?.summary ?? 'no reason given'}`,
     evidence: reason?.evidence,
-    fix: 'look at it: node-agent status',
+    fix: 'run on the machine: node-agent status',
   });
 }

@@ -53,7 +53,7 @@ export function refusedToUser(said: string, user: string): OperatorError {
       exit: 'missing',
       message: 'building without root needs the programs newuidmap and newgidmap',
       evidence,
-      fix: 'sudo apt-get install uidmap, or build as root',
+      fix: 'run sudo apt-get install uidmap, or build as root',
     });
   }
   if (/sub[ug]id/.test(said)) {
@@ -62,7 +62,9 @@ export function refusedToUser(said: string, user: string): OperatorError {
       exit: 'missing',
       message: `the user ${user} has no subordinate ids, and building without root needs them`,
       evidence,
-      fix: `sudo usermod --add-subuids 100000-165535 --add-subgids 100000-165535 ${user} (a range that no other user has in /etc/subuid), or build as root`,
+      fix:
+        `run sudo usermod --add-subuids 100000-165535 --add-subgids 100000-165535 ${user} (a range that no ` +
+        'other user has in /etc/subuid), or build as root',
     });
   }
   return new OperatorError({

@@ -156,7 +156,7 @@ function stepOf(line: string): string | undefined {
   if (/^Building (initial )?module/.test(line)) return 'compiling kernel modules, which takes minutes';
   const unpacking = /^(Unpacking|Setting up) ([a-z0-9.+-]+)/.exec(line);
   if (unpacking !== null) return `${unpacking[1]?.toLowerCase()} ${unpacking[2]}`;
-  return /^update-initramfs: Generating/.test(line) ? 'making the initramfs' : undefined;
+  return /^update-initramfs: Generating/.test(line) ? 'building the initramfs' : undefined;
 }
 
 async function requireKeyring(plan: Plan): Promise<void> {

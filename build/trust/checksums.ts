@@ -24,7 +24,8 @@ export function parseSums(text: string): Sum[] | string {
     if (sha256 === undefined || file === undefined || file === '.' || file === '..') {
       return `line ${index + 1} is not a digest of a file in this folder`;
     }
-    if (entries.some((entry) => entry.file === file)) return `line ${index + 1} names ${file} again`;
+    if (entries.some((entry) => entry.file === file))
+      return `line ${index + 1} is a duplicate entry for ${file}`;
     entries.push({ file, sha256 });
   }
   return entries.length === 0 ? 'it is empty' : entries;

@@ -26,7 +26,7 @@ export function differences(there: ManifestView, again: ManifestView): string[] 
     found.push(`the base was ${there.base.name} and is ${again.base.name}`);
   for (const { suite, sha256 } of there.base.suites) {
     const now = again.base.suites.find((each) => each.suite === suite);
-    if (now?.sha256 !== sha256) found.push(`the archive's ${suite} has changed since`);
+    if (now?.sha256 !== sha256) found.push(`the archive's ${suite} has changed since the build`);
   }
   if (there.epoch !== again.epoch) found.push(`the time was ${there.epoch} and is ${again.epoch}`);
   if (there.tool.version !== again.tool.version)

@@ -68,7 +68,7 @@ export async function readSignKey(file: string): Promise<SignKey> {
   if (status === undefined || !status.isFile()) {
     throw new OperatorError({
       code: 'sign-key.missing',
-      message: `there is no signing key ${file}`,
+      message: `signing key ${file} not found`,
       fix: `create one: ${COMMAND} sign-key create`,
     });
   }
@@ -89,7 +89,7 @@ export async function readPublicKey(given: string): Promise<PublicKey> {
   if (typeof key !== 'string') return key;
   throw new OperatorError({
     code: 'sign-key.invalid',
-    message: there ? `${given} cannot check a signature: ${key}` : `there is no public key ${given}`,
-    fix: 'pass the .pub file of the signer, or its line of base64',
+    message: there ? `${given} cannot verify a signature: ${key}` : `public key ${given} not found`,
+    fix: "pass the signer's .pub file, or the key as a base64 string",
   });
 }

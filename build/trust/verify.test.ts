@@ -51,7 +51,7 @@ test('unlisted files next to the artifacts are reported but are not an error', a
 test('the signed time is shown, and --newer-than refuses an older folder', async (t) => {
   const { folder, pub } = await signed(t);
   const { stdout } = await runCli('verify', folder, '--key', pub);
-  assert.match(stdout, /signed by [0-9A-F]{1,16}, of 2026-01-01T00:00:00Z/);
+  assert.match(stdout, /signed by [0-9A-F]{1,16}, dated 2026-01-01T00:00:00Z/);
   for (const time of ['2026-01-01', '1767225600', '2026-02-01T00:00:00Z']) {
     const late = await runCli('verify', folder, '--key', pub, '--newer-than', time);
     assert.equal(late.code, 8, time);
@@ -123,7 +123,7 @@ test('wrong, missing and secret keys and unlisted files are refused', async (t) 
   assert.match(wrong.stdout, /it was made with the key [0-9A-F]{1,16}, not with/);
   assert.match(
     (await runCli('verify', folder, '--key', '/nowhere')).stderr,
-    /there is no public key \/nowhere/,
+    /public key \/nowhere\S* not found/,
   );
   assert.equal((await runCli('verify', folder, '--key', key)).code, 2);
   assert.equal((await runCli('verify', path.join(folder, 'nothing'))).code, 3);
@@ -174,6 +174,6 @@ test('a rebuild that differs names the changed inputs', () => {
   assert.equal(finding?.state, 'failed');
   assert.match(
     finding?.detail ?? '',
-    /the archive's trixie has changed since; the file \/etc\/own; the package dbus$/,
+    /the archive's trixie has changed since the build; the file \/etc\/own; the package dbus$/,
   );
 });

@@ -100,7 +100,7 @@ async function signatureFinding(
   const check = checkSignature(Buffer.from(list ?? ''), text, key);
   if (!check.ok) return failed(SIGNATURE, 'signature', check.reason);
   const time = signedTime(check.trusted);
-  const when = time === undefined ? 'without a time' : `of ${timeText(time)}`;
+  const when = time === undefined ? 'without a timestamp' : `dated ${timeText(time)}`;
   if (newerThan !== undefined && (time === undefined || time <= newerThan)) {
     return failed(
       SIGNATURE,
@@ -126,7 +126,7 @@ async function digestFinding(folder: string, { file, sha256 }: Sum): Promise<Fin
   if (!(await files.exists(place))) return missing(file, 'digest', 'the file is missing');
   const found = await digestOf(place);
   if (found.sha256 === sha256) return ok(file, 'digest', `sha256 ${sha256.slice(0, 16)}...`);
-  return failed(file, 'digest', `damaged or replaced: its sha256 is ${found.sha256}, listed is ${sha256}`);
+  return failed(file, 'digest', `damaged or replaced: its sha256 is ${found.sha256}, expected ${sha256}`);
 }
 
 async function manifestFindings(
@@ -150,7 +150,7 @@ async function manifestFindings(
     if (sum === undefined)
       faults.push(failed(file, 'manifest', `the manifest lists it, but ${SUMS} does not`));
     else if (sum.sha256 !== sha256)
-      faults.push(failed(file, 'manifest', `the manifest and ${SUMS} give it different digests`));
+      faults.push(failed(file, 'manifest', `the manifest and ${SUMS} list different digests for it`));
   }
   const count = `${view.artifacts.length} artifact${view.artifacts.length === 1 ? '' : 's'}`;
   const sound = ok(name, 'manifest', `${count} of ${view.base.name}, ${view.packages.length} packages`);
@@ -162,7 +162,7 @@ async function sbomFindings(folder: string, manifest: ManifestView): Promise<Fin
     withSoftware(manifest).map(async (artifact): Promise<Finding> => {
       const subject = sbomName(artifact.file);
       const text = await textOf(folder, subject);
-      if (text === undefined) return { subject, check: 'sbom', state: 'skipped', detail: 'there is none' };
+      if (text === undefined) return { subject, check: 'sbom', state: 'skipped', detail: 'no SBOM' };
       const fault = sbomFault(text, manifest, artifact);
       return fault === undefined
         ? ok(subject, 'sbom', 'lists the same packages as the manifest')

@@ -58,7 +58,7 @@ describe('bad input', () => {
       [
         'with a value of the wrong type',
         'base:\n  mirror: 5\n',
-        /cluster\.yaml:2:3: base\.mirror: expected an http or https address.*found "5"/,
+        /cluster\.yaml:2:3: base\.mirror: expected an http or https URL.*found "5"/,
       ],
       ['with one key twice', 'name: lab\nbase: {}\nname: other\n', /cluster\.yaml:3:1: duplicate key/],
       ['that is not YAML', 'name: [lab\n', /cluster\.yaml:\d+:\d+: /],
@@ -83,7 +83,7 @@ describe('bad input', () => {
     for (const [sentence, bytes, mode, ...words] of [
       ['of 31 bytes', 31, 0o600, /31 bytes; expected base64 of exactly 32 bytes/, /fix: .*init/],
       ['of 33 bytes', 33, 0o600, /33 bytes; expected/, /fix: .*init/],
-      ['that others may read', 32, 0o644, /is readable by others \(mode 644\)/, /fix: chmod 600 /],
+      ['that others may read', 32, 0o644, /is readable by others \(mode 644\)/, /fix: run: chmod 600 /],
     ] as const) {
       test(`${sentence} makes no seed, and is not repeated in the error`, async () => {
         const key = Buffer.alloc(bytes, 0x5a).toString('base64');
@@ -219,7 +219,7 @@ describe('bad input', () => {
         if (place === undefined) return t.skip('mounting is not permitted');
         const ended = await clusteros(['image', '--output', place]);
         assert.equal(ended.exit, 5, ended.stderr);
-        assert.match(ended.stderr, /cannot make the folder/);
+        assert.match(ended.stderr, /cannot create the folder/);
         assert.doesNotMatch(ended.stderr, /packages \.\.\./);
       });
     });

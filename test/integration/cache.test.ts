@@ -67,9 +67,9 @@ describe('a cache', {
       return { stdout, ...lastEvent(stdout) };
     };
     const warm = await more({ CLUSTEROS_CACHE: cache }, 'warm');
-    assert.doesNotMatch(warm.stdout, /making the initramfs/);
+    assert.doesNotMatch(warm.stdout, /building the initramfs/);
     const cold = await more({ CLUSTEROS_CACHE: ownCache(path.join(folder, 'cold')) }, 'cold');
-    assert.match(cold.stdout, /making the initramfs/);
+    assert.match(cold.stdout, /building the initramfs/);
     assert.equal(warm.sha256, cold.sha256);
   });
 

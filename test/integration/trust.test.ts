@@ -157,11 +157,11 @@ describe('a build that is signed', () => {
   test('a missing, damaged or readable signing key is refused before any work', async () => {
     const key = path.join(folder, 'bad.key');
     const sign = () => image('--sign-key', key);
-    await assertRefused(await sign(), 2, /there is no signing key .*bad\.key/, /fix: .*sign-key create/);
+    await assertRefused(await sign(), 2, /signing key .*bad\.key not found/, /fix: .*sign-key create/);
     writeFileSync(key, 'no key\n', { mode: 0o600 });
     await assertRefused(await sign(), 2, /cannot sign: it is not a minisign secret key/);
     chmodSync(key, 0o644);
-    await assertRefused(await sign(), 2, /is readable by others \(mode 644\)/, /fix: chmod 600 /);
+    await assertRefused(await sign(), 2, /is readable by others \(mode 644\)/, /fix: run: chmod 600 /);
     rmSync(key);
   });
 

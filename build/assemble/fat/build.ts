@@ -119,6 +119,6 @@ function tooSmall(label: string, needed: number, room: number): OperatorError {
   return new OperatorError({
     code: 'disk.too-small',
     message: `the partition ${label} holds ${humanSize(room)}, and its files need ${humanSize(needed)}`,
-    fix: 'leave out packages that make the initramfs large, such as firmware and drivers',
+    fix: 'omit packages that make the initramfs large, such as firmware and drivers',
   });
 }

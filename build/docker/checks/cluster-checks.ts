@@ -1,5 +1,7 @@
 /** What `cluster test` does to the cluster, and undoes: a leader without power, a newcomer, a cut, a rogue. */
+
 import { randomBytes } from 'node:crypto';
+import { count } from '../../../agent/base/plural.ts';
 import type { RunResult } from '../../host.ts';
 import type { AgentStatus } from '../agents.ts';
 import { askAll, type RunningNode } from '../cluster.ts';
@@ -33,7 +35,7 @@ export async function leader(site: Site): Promise<Outcome> {
       if (!quorum || followed === undefined) return `${name} sees no leader`;
       leaders.add(followed);
     }
-    return leaders.size > 1 ? `they follow ${[...leaders].join(' and ')}` : undefined;
+    return leaders.size > 1 ? `the nodes follow different leaders: ${[...leaders].join(' and ')}` : undefined;
   });
   return failedFor(reason === undefined ? [] : [reason], orderFor(site, 'status'));
 }
@@ -73,7 +75,7 @@ export async function join(site: Site): Promise<Outcome> {
     const leave = async ({ container }: RunningNode) => {
       hasLeft = true;
       const left = await asked(site, container, 'node-agent', 'leave', '--yes');
-      return left.exitCode === 0 ? undefined : `it cannot leave: ${saidBy(left)}`;
+      return left.exitCode === 0 ? undefined : `the new node cannot leave: ${saidBy(left)}`;
     };
     const forget = async (guest: RunningNode) => {
       if (!hasLeft) await leave(guest);
@@ -127,13 +129,14 @@ export async function partition(site: Site): Promise<Outcome> {
     try {
       const rules = cutOff(others.map(({ address }) => address));
       const done = await onNode(site, alone, ['nft', '-f', '-'], { input: rules });
-      if (done.exitCode !== 0) return `${alone.name} cannot be cut off: ${saidBy(done)}`;
+      if (done.exitCode !== 0) return `cannot isolate ${alone.name}: ${saidBy(done)}`;
       return await objection(site, site.nodes, LIMIT_MS, (seen) => {
         for (const [name, agent] of seen) {
           if (typeof agent === 'string') return `${name}: ${agent}`;
           const quorum = agent.consensus?.quorum ?? false;
-          if (name === alone.name && quorum) return `${name} is cut off, but still claims a quorum`;
-          if (name !== alone.name && !quorum) return `${name} lost its quorum with ${alone.name}`;
+          if (name === alone.name && quorum) return `${name} is isolated, but still claims a quorum`;
+          if (name !== alone.name && !quorum)
+            return `${name} lost its quorum when ${alone.name} was isolated`;
           const cut = agent.members.find((member) => member.name === alone.name);
           if (name !== alone.name && cut?.status === 'alive') return `${name} still sees ${alone.name}`;
         }
@@ -156,13 +159,16 @@ export async function rogue(site: Site): Promise<Outcome> {
     const refusal = `failed authentication: .* peer=${guest.address.replaceAll('.', '\\.')}$`;
     const unseen = await lastObjection(site, LIMIT_MS, async () => {
       const { exitCode } = await onNode(site, first, [...journal, '--grep', refusal, '--since', '-5min']);
-      return exitCode === 0 ? undefined : `${first.name} does not log that it refused the rogue`;
+      return exitCode === 0
+        ? undefined
+        : `${first.name} did not log that it refused the node with the wrong key`;
     });
     if (unseen !== undefined) return unseen;
     return await objection(site, site.nodes, 0, (seen) => {
       for (const [name, agent] of seen) {
         const members = typeof agent === 'string' ? [] : agent.members;
-        if (members.some((member) => member.name === guest.name)) return `${name} has the rogue as a member`;
+        if (members.some((member) => member.name === guest.name))
+          return `${name} accepted the node with the wrong key as a member`;
       }
       return undefined;
     });
@@ -185,5 +191,5 @@ async function onWhole(site: Site, change: () => Promise<string | undefined>): P
 }
 
 function tooFew({ nodes }: Site): Outcome {
-  return skipped(`this cluster has ${nodes.length} nodes`);
+  return skipped(`this cluster has ${count(nodes.length, 'node')}`);
 }

@@ -74,7 +74,7 @@ async function authentication(site: Site, node: RunningNode): Promise<Outcome> {
   const reasons = othersOf(site, node)
     .filter(({ name }) => statusOf(site, name)?.cluster?.keyFingerprint !== mark)
     .map(({ name }) => silenceOf(site, name) ?? `${name} has a different key, or none`);
-  if (mark === undefined) reasons.unshift('it holds no cluster key');
+  if (mark === undefined) reasons.unshift('it has no cluster key');
   if (found.stdout.trim() !== '600 root') reasons.push(`${file}: expected 600 root, found ${saidBy(found)}`);
   for (const { address, reason } of own?.refusals ?? []) {
     const member = site.nodes.find((other) => other.address === address);
@@ -105,7 +105,7 @@ async function configuration(site: Site, node: RunningNode): Promise<Outcome> {
   ];
   if (own === undefined) reasons.push('node-agent info shows no valid settings');
   else if (own !== first)
-    reasons.push(`${site.nodes[0]?.name} has ${first ?? 'no valid settings'}, it has ${own}`);
+    reasons.push(`${site.nodes[0]?.name} has ${first ?? 'no valid settings'}, but this node has ${own}`);
   return failedFor(reasons, inside(site, node, 'node-agent info'));
 }
 

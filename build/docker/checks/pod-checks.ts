@@ -61,7 +61,7 @@ export const network = withPods(async ({ kubectl }, pods) => {
 
 export const names = withPods(async ({ kubectl }, pods) => {
   const dns = await kubectl(['get', 'deployment', 'coredns', '--namespace', 'kube-system']);
-  if (dns.exitCode !== 0) return skipped('coredns is not part of this Kubernetes');
+  if (dns.exitCode !== 0) return skipped('coredns is not installed');
   return await asked(pods, (pod) => kubectl(['exec', pod.name, '--', ...fetchArgv([`http://${SERVICE}`])]));
 });
 
@@ -136,7 +136,7 @@ export const restart = withPods(async (kubernetes, [pod]) => {
   await kubectl(['exec', pod.name, '--', 'sh', '-c', 'kill -INT 1']);
   const reason = await lastObjection(site, LIMIT_MS, async () => {
     const now = await count();
-    return now === `${before + 1} true` ? undefined : `it has exited, and is not ready again: ${now}`;
+    return now === `${before + 1} true` ? undefined : `the pod exited and did not become ready again: ${now}`;
   });
   return reason === undefined ? [] : [reason];
 });
@@ -173,9 +173,9 @@ function withKubernetes(check: (kubernetes: Kubernetes) => Promise<readonly stri
   return async (site) => {
     const [first] = site.nodes;
     if (first === undefined || !(await has(site, first, 'k3s')))
-      return skipped('k3s is not part of this image');
+      return skipped('this image has no k3s layer');
     const server = serverOf(site);
-    if (server === undefined) return skipped('no node is a server of Kubernetes: cluster up --k3s');
+    if (server === undefined) return skipped('no Kubernetes server is running; use cluster up --k3s');
     const kubectl: Kubernetes['kubectl'] = (argv, input) =>
       onNode(site, server, ['kubectl', '--namespace', NAMESPACE, ...argv], {
         timeoutMs: LIMIT_MS + 10_000,

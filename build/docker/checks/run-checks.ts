@@ -1,4 +1,5 @@
 /** Runs the checks of the table one after the other: each judges a cluster that no other one is changing. */
+import { count } from '../../../agent/base/plural.ts';
 import { OperatorError } from '../../errors.ts';
 import { clock } from '../../host.ts';
 import { askAll, listNodes, noCluster } from '../cluster.ts';
@@ -82,7 +83,7 @@ async function outcomeOf(site: Site, check: Check): Promise<Outcome> {
   const { nodes, seen } = site;
   if (check.node === undefined) return await judged(site, () => CLUSTER_FUNCTIONS[check.kind](site));
   const node = nodes.find(({ name }) => name === check.node);
-  if (node === undefined) return skipped(`this cluster has ${nodes.length} nodes`);
+  if (node === undefined) return skipped(`this cluster has ${count(nodes.length, 'node')}`);
   const silence = seen.get(node.name);
   const outcome =
     typeof silence === 'string'

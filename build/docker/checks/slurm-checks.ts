@@ -33,13 +33,15 @@ export const munge = withSlurm(async (site, first) => {
   for (const node of site.nodes) {
     const credential = await onNode(site, node, ['munge', '--no-input']);
     if (credential.exitCode !== 0) {
-      reasons.push(`${node.name} makes no credential: ${saidBy(credential)}`);
+      reasons.push(`${node.name} cannot create a munge credential: ${saidBy(credential)}`);
       continue;
     }
     const refused = await Promise.all(
       othersOf(site, node).map(async (other) => {
         const read = await onNode(site, other, ['unmunge'], { input: credential.stdout });
-        return read.exitCode === 0 ? [] : [`${other.name} refuses that of ${node.name}: ${saidBy(read)}`];
+        return read.exitCode === 0
+          ? []
+          : [`${other.name} rejects the munge credential of ${node.name}: ${saidBy(read)}`];
       }),
     );
     reasons.push(...refused.flat());
@@ -100,7 +102,7 @@ export const mpi = withSlurm(async (site, first) => {
   if (one === undefined || two === undefined) return skipped('this cluster has one node');
   const installed = await Promise.all(MPI_FAMILIES.map((family) => has(site, one, `mpicc.${family}`)));
   const families = MPI_FAMILIES.filter((_, index) => installed[index]);
-  if (families.length === 0) return skipped('MPI is not part of this image');
+  if (families.length === 0) return skipped('this image has no mpi layer');
   const reasons: string[] = [];
   try {
     for (const family of families) reasons.push(...(await mpiTrouble(site, [one, two], family)));
@@ -120,7 +122,8 @@ async function mpiTrouble(
   for (const node of pair) {
     const argv = [`mpicc.${family}`, '-x', 'c', '-', '-o', MPI_FILE];
     const built = await onNode(site, node, argv, { input: MPI_PROGRAM });
-    if (built.exitCode !== 0) return [`${node.name} has no program of ${family}: ${saidBy(built)}`];
+    if (built.exitCode !== 0)
+      return [`${node.name} cannot build the ${family} test program: ${saidBy(built)}`];
   }
   const on = [...LIMITS, '--nodes', '2', '--ntasks', '2', '--nodelist', pair.map(({ name }) => name).join()];
   const ways = {
@@ -132,7 +135,7 @@ async function mpiTrouble(
     const job = await onNode(site, pair[0], argv, { timeoutMs: LIMIT_MS });
     const whole = job.stdout.split('\n').filter((line) => line === '2 processes, sum 3').length === 2;
     if (job.exitCode !== 0 || !whole)
-      reasons.push(`${family} by ${way}: expected 2 processes that reach each other: ${saidBy(job)}`);
+      reasons.push(`${family} with ${way}: expected 2 processes that reach each other: ${saidBy(job)}`);
   }
   return reasons;
 }
@@ -158,7 +161,7 @@ function withSlurm(
   return async (site) => {
     const [first] = site.nodes;
     if (first === undefined || !(await has(site, first, 'sinfo')))
-      return skipped('SLURM is not part of this image');
+      return skipped('this image has no slurm layer');
     return await check(site, first);
   };
 }

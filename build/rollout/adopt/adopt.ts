@@ -66,7 +66,7 @@ export async function adopt(
   const isReady = facts.agent?.state === 'ready';
   if (isCurrent && hasAgent && isReady) return { outcome: 'unchanged', version };
   if (!isCurrent || options.onlyCheck) {
-    report('looking at what would change');
+    report('checking what would change');
     const changes = changesIn(
       await ssh.run(machine, examining(software, !options.onlyCheck), {
         ...{ asRoot: true, timeoutMs: EXAMINE_LIMIT_MS },
@@ -76,7 +76,7 @@ export async function adopt(
     );
     if (options.onlyCheck) return { outcome: 'checked', version, changes };
     refuse(changes, options.replace);
-    report('making the package');
+    report('building the package');
     const sent = await file();
     await ssh.send(machine, sent, report);
     report(ON_TRIAL);
@@ -112,14 +112,14 @@ function baseOf(facts: Facts, isAdopted: boolean): BaseName {
   if (facts.agentInstalled)
     throw no(
       'adopt.node',
-      'it is a node already, made from an image',
+      'it is already a node, installed from an image',
       `see its state: ${COMMAND} rollout status`,
     );
   if (facts.meshConflicts.length > 0)
     throw no(
       'adopt.range',
-      `it uses addresses of the mesh: ${facts.meshConflicts.join(', ')}`,
-      'set another mesh.range below node: in the definition',
+      `its addresses conflict with the mesh range: ${facts.meshConflicts.join(', ')}`,
+      'set another node.mesh.range in the definition',
     );
   return base;
 }
@@ -129,16 +129,16 @@ function refuse({ obstacles, replaces }: Changes, mayReplace: boolean): void {
   if (obstacles.length > 0)
     throw new OperatorError({
       code: 'adopt.obstacle',
-      message: 'it cannot become a node as it is',
+      message: 'it cannot be adopted',
       evidence: obstacles.join('\n'),
-      fix: 'remove what is in the way, or leave it out under layers: in the definition',
+      fix: 'resolve the conflicts above, or disable the layer under layers: in the definition',
     });
   if (replaces.length > 0 && !mayReplace)
     throw new OperatorError({
       code: 'adopt.replaces',
-      message: 'refused: it would replace what the machine has itself',
+      message: 'refusing to replace existing files or packages on the machine',
       evidence: replaces.join('\n'),
-      fix: 'allow it with --replace; files come back with rollout remove',
+      fix: 'allow it with --replace; rollout remove restores the files',
     });
 }
 
@@ -153,7 +153,7 @@ function notInstalled({ stdout, stderr }: RemoteResult): OperatorError {
     exit: 'command',
     message: 'its packages could not be installed',
     evidence: (first === -1 ? said.slice(-LAST_LINES) : said.slice(first, first + LAST_LINES)).join('\n'),
-    fix: 'correct the reason, and run the same command again: it goes on from here',
+    fix: 'fix the error above, then rerun the command to resume',
   });
 }
 
@@ -161,7 +161,7 @@ function notInstalled({ stdout, stderr }: RemoteResult): OperatorError {
 async function admit(ssh: Ssh, machine: Machine, offer: Offer, report: Report): Promise<boolean> {
   const lacksKey = (await statusOf(ssh, machine)).cluster?.keyFingerprint === undefined;
   if (lacksKey) {
-    report('handing over the key');
+    report('sending the key');
     takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true }));
   }
   await untilReady(ssh, machine, report);

@@ -35,7 +35,7 @@ test('files and SSH settings of the machine itself are listed before they are re
   });
   assert.deepEqual(replaces, [
     'the file /usr/local/bin/serf',
-    'AuthorizedKeysCommand of sshd, which is /usr/bin/sss_ssh_authorizedkeys',
+    "sshd's AuthorizedKeysCommand, which is /usr/bin/sss_ssh_authorizedkeys",
   ]);
   assert.ok(newFiles.includes('/usr/local/bin/node-agent'));
   assert.ok(!newFiles.includes('/usr/local/bin/serf'));

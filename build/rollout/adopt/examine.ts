@@ -87,7 +87,7 @@ export function changesIn(
       ...upgrades.map((name) => `the version of the package ${name}`),
       ...(command === 'none' || /userdbctl|clusteros/.test(command)
         ? []
-        : [`AuthorizedKeysCommand of sshd, which is ${command}`]),
+        : [`sshd's AuthorizedKeysCommand, which is ${command}`]),
     ],
     obstacles: [
       ...named(/^E: (.+)$/gm).map((reason) => `apt: ${reason}`),
@@ -96,7 +96,7 @@ export function changesIn(
       ...(isAdopted ? [] : takenPorts(said('ports'), software.ports)),
     ],
     notes: lines('firewalls').includes('active')
-      ? [`its firewall decides too: open the ports for the LAN that ${COMMAND} plan lists`]
+      ? [`it has its own firewall: open the LAN ports that ${COMMAND} plan lists`]
       : [],
   };
 }

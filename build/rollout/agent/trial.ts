@@ -45,7 +45,9 @@ function withheld(broken: string): OperatorError {
   return new OperatorError({
     code: 'agent.withheld',
     exit: 'command',
-    message: `it keeps its agent, since ${broken} did not become ready with the new one`,
-    fix: `before you repeat this, repair ${broken}, or give it the earlier agent: ${COMMAND} rollout agent FILE --only ${broken}`,
+    message: `not updated, because ${broken} did not become ready with the new agent`,
+    fix:
+      `repair ${broken} before you retry, or restore its previous agent: ${COMMAND} rollout agent FILE --only ` +
+      `${broken}`,
   });
 }

@@ -95,6 +95,6 @@ function notStarted({ stdout, stderr }: RemoteResult): OperatorError {
     exit: 'command',
     message: 'the new agent could not be started; the node keeps its old one',
     evidence: lastLines(`${stdout}\n${stderr}`),
-    fix: 'correct the reason, and run the same command again',
+    fix: 'fix the error above, then rerun the command',
   });
 }

@@ -36,7 +36,7 @@ export function readIni(text: string): AnsibleInventory {
     const [, name, suffix = 'hosts'] = SECTION.exec(line) ?? [];
     let mistake: string | undefined;
     if (index === 0 && line.startsWith('#!'))
-      mistake = `this is a program; for a dynamic inventory, pass the file of: ${AS_ONE_FILE}`;
+      mistake = `this is a program; for a dynamic inventory, pass the file written by: ${AS_ONE_FILE}`;
     else if (/^#include\s+\S*[/.]\S*$/.test(line))
       mistake = "pdsh's #include is not read: list those hosts here";
     else if (line === '' || /^[#;]/.test(line)) continue;

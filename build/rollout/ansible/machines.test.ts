@@ -127,7 +127,7 @@ test('a local connection is left out and a password is ignored, each with a note
     ['n1', 'n2'],
   );
   assert.deepEqual(notes, [
-    'localhost: left out: ansible_connection is local',
+    'localhost: skipped: ansible_connection is local',
     'n[1-2]: ignored ansible_password: rollout logs in with a key file or ssh-agent',
   ]);
 });
@@ -140,8 +140,8 @@ test('what cannot be followed is a mistake with its line, which repeats no value
     ['a ansible_host="{{ lookup(hunter2) }}"', /ansible_host: expected a plain value/],
     ['a ansible_user="{{ ansible_user }}"', /plain value/],
     ['all: {hosts: {a: {ansible_user: !vault hunter2}}}', /ansible-vault/],
-    ['a ansible_ssh_extra_args="-o ProxyCommand=hunter2"', /cannot follow ProxyCommand/],
-    ['a ansible_ssh_extra_args="-l hunter2"', /cannot follow -l:/],
+    ['a ansible_ssh_extra_args="-o ProxyCommand=hunter2"', /does not support ProxyCommand/],
+    ['a ansible_ssh_extra_args="-l hunter2"', /does not support -l:/],
     ['a ansible_host=-oProxyCommand=hunter2', /expected a host name/],
     ['a ansible_port=70000', /port from 1/],
     ['a:1\na:2', /another port/],

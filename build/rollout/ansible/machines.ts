@@ -85,7 +85,7 @@ const IGNORED: readonly (readonly [RegExp | undefined, string, ...string[]])[] =
 function wayOf(host: Host): ReturnType<typeof wayTo> | undefined {
   const connection = setting(host, ['connection'], () => undefined) ?? 'ssh';
   if (!/^(ansible\.(builtin|legacy)\.)?(ssh|smart|paramiko(_ssh)?)$/.test(connection)) {
-    host.note(`left out: ansible_connection is ${connection === 'local' ? 'local' : 'not ssh'}`);
+    host.note(`skipped: ansible_connection is ${connection === 'local' ? 'local' : 'not ssh'}`);
     return undefined;
   }
   for (const [usual, reason, ...keys] of IGNORED)
@@ -115,7 +115,7 @@ function jumpOf(host: Host): string | undefined {
     const text = setting(host, [key], (written) => {
       const meaning = readSshArguments(written);
       if (typeof meaning === 'string')
-        return `rollout cannot follow ${meaning}: set it in ~/.ssh/config instead`;
+        return `rollout does not support ${meaning}: set it in ~/.ssh/config instead`;
       return meaning.jump === undefined
         ? undefined
         : mistakeAs('jump')(meaning.jump)?.concat(' as the one jump host');
@@ -153,8 +153,7 @@ function setting(host: Host, keys: readonly string[], check: Check): string | un
   return undefined;
 }
 
-const NOT_PLAIN =
-  'expected a plain value: of templates only {{ NAME }} of a variable is read, and nothing of ansible-vault';
+const NOT_PLAIN = 'expected a plain value: only {{ NAME }} templates are supported, and ansible-vault is not';
 const MOST_REPLACEMENTS = 16;
 const LONGEST_VALUE = 4096;
 

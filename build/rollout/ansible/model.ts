@@ -109,7 +109,10 @@ export function addHosts(
       way,
     });
     if (way !== '' && way !== host.way)
-      return `${name} is listed before with another port or user; name each machine: NAME ansible_host=${name} ansible_port=PORT`;
+      return (
+        `${name} is already listed with another port or user; name each machine: NAME ansible_host=${name} ` +
+        'ansible_port=PORT'
+      );
     host.groups.add(group);
     if (variables.size > 0) host.variables.push(variables);
   }

@@ -65,7 +65,7 @@ export function inventoryIn(document: YamlDocument): AnsibleInventory {
       const below = [...path, key];
       if (key === 'vars') for (const [name, variable] of variablesAt(below)) variables.set(name, variable);
       else if (key === 'hosts') for (const [pattern, at] of namesAt(below)) readHosts(pattern, group, at);
-      else if (key !== 'children') refuse(below, 'expected hosts, children or vars in a group of Ansible');
+      else if (key !== 'children') refuse(below, 'expected hosts, children or vars in an Ansible group');
       else
         for (const [child, at] of namesAt(below)) {
           addGroup(inventory, child, originOf(at)).parents.add(group);
@@ -80,7 +80,7 @@ export function inventoryIn(document: YamlDocument): AnsibleInventory {
     if (mistake !== undefined) refuse(path, mistake);
   };
   if (typeof valueAt(document.value, ['plugin']) === 'string')
-    refuse(['plugin'], `this is a dynamic inventory; pass the file of: ${AS_ONE_FILE}`);
+    refuse(['plugin'], `this is a dynamic inventory; pass the file written by: ${AS_ONE_FILE}`);
   else for (const [group, path] of namesAt([])) if (group !== '_meta') readGroup(group, path);
   return inventory;
 }

@@ -49,7 +49,7 @@ export async function readDisc(file: SentFile): Promise<Disc> {
 export function notADisc(file: string): OperatorError {
   return new OperatorError({
     code: 'install.image',
-    message: `${file} is not an image of the target iso`,
-    fix: `build one, and pass its .iso: ${COMMAND} image --target iso`,
+    message: `${file} was not built with --target iso`,
+    fix: `build one and pass its .iso: ${COMMAND} image --target iso`,
   });
 }

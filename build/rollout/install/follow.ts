@@ -68,7 +68,7 @@ export async function follow(
       if (status?.state === 'ready') return status;
       if (progress !== last.progress) last = { progress, atMs: clock.monotonicMs() };
       report(status?.conditions?.[0]?.summary ?? progress);
-      overdue = status === undefined ? lost(progress, 'it answers, and makes no progress') : notReady(status);
+      overdue = status === undefined ? lost(progress, 'it responds but makes no progress') : notReady(status);
     }
     if (clock.monotonicMs() - last.atMs > expected.waitMs) throw overdue;
     const pauseMs = Math.max(PAUSE.leastMs, PAUSE.timesTheLook * (clock.monotonicMs() - askedMs));
@@ -78,7 +78,7 @@ export async function follow(
   }
 }
 
-const STOPPING = 'its old system stops';
+const STOPPING = 'the old system is shutting down';
 
 /** A system that starts or stops fails in every way, but it never has another host key. */
 function orSilence(error: unknown): OperatorError {
@@ -98,17 +98,21 @@ function stageIn(
     throw new OperatorError({
       code: 'install.failed',
       exit: 'command',
-      message: 'the installer has stopped; the machine stays in it',
+      message: 'the installer stopped; the machine is still running the installer system',
       evidence: log.join('\n'),
-      fix: 'correct disk or wipe in the inventory, and run the same command again; if nothing was written, a restart brings the old system back',
+      fix:
+        'correct disk or wipe in the inventory, and run the same command again; if nothing was written, a ' +
+        'reboot restores the old system',
     });
-  if (said('installer') !== '') return { progress: log.at(-1) || 'the installer starts' };
-  if (said('mark') === mark) return { progress: 'the node starts', status: freshIn(said('status')) };
+  if (said('installer') !== '') return { progress: log.at(-1) || 'the installer is starting' };
+  if (said('mark') === mark) return { progress: 'the node is starting', status: freshIn(said('status')) };
   throw new OperatorError({
     code: 'install.old-system',
     exit: 'boot',
-    message: 'it has started its old system again',
-    fix: 'if it lost its power, run the same command again; if the node is on another disk, choose that in the firmware',
+    message: 'it booted its old system again',
+    fix:
+      'if it lost power, run the same command again; if the node is on another disk, select that disk in the ' +
+      'firmware',
   });
 }
 
@@ -118,6 +122,6 @@ function lost(progress: string, now: string): OperatorError {
     exit: 'boot',
     message: 'it has not come back as a node',
     evidence: `last seen: ${progress}\nnow: ${now}`,
-    fix: `look at its console: DHCP may have given it another address; after a power cut, ${USE_A_MEDIUM}`,
+    fix: `check its console: DHCP may have given it another address; after a power cut, ${USE_A_MEDIUM}`,
   });
 }

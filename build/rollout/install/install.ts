@@ -57,7 +57,7 @@ export async function install(
     throw new OperatorError({
       code: 'install.busy',
       message: 'refused: it runs the installer of another image or cluster',
-      fix: 'finish that with the command that began it',
+      fix: 'finish that installation first: rerun the command that started it',
     });
   // Also with --reinstall: a repeated command must not erase the nodes that it has made.
   if (isOurs) {
@@ -83,7 +83,7 @@ export async function install(
       exit: 'command',
       message: 'the installer could not be loaded; the machine keeps its system',
       evidence: lastLines(entered.stderr),
-      fix: `correct the reason and run the same command again, or ${USE_A_MEDIUM}`,
+      fix: `fix the error above and rerun the command, or ${USE_A_MEDIUM}`,
     });
   const { id } = await follow(ssh, { logins, mark: own, oldBoot: said('boot'), waitMs, signal }, report);
   return { outcome: 'installed', user, id };
@@ -95,7 +95,7 @@ async function retry(ssh: Ssh, machine: Machine): Promise<void> {
   throw new OperatorError({
     code: 'install.failed',
     exit: 'command',
-    message: 'the installer could not be started again; the machine stays in it',
+    message: 'the installer could not be restarted; the machine is still running the installer system',
     evidence: lastLines(stderr),
     fix: 'run the same command again',
   });

@@ -117,7 +117,7 @@ test('a card with a lease keeps DHCP beside one with a fixed address', () => {
 
 test('a machine that would not come back, or would lose data without leave, is refused', () => {
   const refusals = [
-    [{ agent: 'node-agent' }, /a node already/],
+    [{ agent: 'node-agent' }, /already a node/],
     [{ memory: 'MemAvailable: 900000 kB' }, /of free memory/],
     [{ lockdown: '[integrity]' }, /lockdown/],
     [{ kexec: '1' }, /disabled/],
@@ -127,7 +127,7 @@ test('a machine that would not come back, or would lose data without leave, is r
     [{ routes4: route('bond0') }, /bond0/],
     [{ links: 'Option "-json" is unknown' }, /too old/],
     [{ devices: disks({}, { name: 'sr0', type: 'rom', label: 'cidata' }) }, /CIDATA/],
-    [{ devices: disks({}, { name: 'sdb' }) }, /no serial of its own/],
+    [{ devices: disks({}, { name: 'sdb' }) }, /no unique serial/],
   ] as const;
   for (const [facts, reason] of refusals) assert.throws(() => plan(facts), reason);
   assert.throws(() => plan({}, { wipe: 'S2' }), { code: 'install.disk' });
@@ -162,7 +162,7 @@ test('a serial that two disks have, in any case of letters, is not handed to the
   const twins = (wwn?: string) => ({
     devices: disks({ serial: 'ab', wwn }, { name: 'sdb', serial: 'AB', size: 4e11 }),
   });
-  assert.throws(() => plan(twins()), /no serial of its own/);
+  assert.throws(() => plan(twins()), /no unique serial/);
   const { seed } = plan(twins('0x51')).handover;
   assert.match(seed.at(-1)?.text ?? '', /"disk":\{"serial":"0x51"\}/);
 });

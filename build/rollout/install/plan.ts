@@ -79,7 +79,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
   if (facts.agentInstalled && !wish.reinstall)
     throw no(
       'node',
-      'it is a node already, and would lose its identity and its data',
+      'it is already a node, and would lose its identity and data',
       'allow it with --reinstall',
     );
   const reason = whyNoKexec(
@@ -90,8 +90,8 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
   if (!facts.agentInstalled && facts.meshConflicts.length > 0)
     throw no(
       'range',
-      `it uses addresses of the mesh: ${facts.meshConflicts.join(', ')}`,
-      'set another mesh.range below node: in the definition, and build again',
+      `its addresses conflict with the mesh range: ${facts.meshConflicts.join(', ')}`,
+      'set another node.mesh.range in the definition, and rebuild',
     );
   if (said('hostkey') === '')
     throw no('login', 'it has no Ed25519 host key for the node to keep', 'create one there: ssh-keygen -A');
@@ -99,7 +99,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     throw no(
       'login',
       'its SSH server is not on port 22, where the node will answer',
-      'let sshd listen on port 22, and use that in the inventory',
+      'make sshd listen on port 22, and use that port in the inventory',
     );
   const network = networkIn(said);
   if (network.obstacle !== undefined) throw no('network', network.obstacle, USE_A_MEDIUM);
@@ -127,7 +127,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     throw no('login', 'nobody could log in to the node', 'pass your public key with --ssh-key');
   const mistakes = checkSeed(input);
   if (mistakes.length > 0)
-    throw no('network', 'a node cannot keep its addresses', USE_A_MEDIUM, mistakes.join('\n'));
+    throw no('network', "the node cannot keep the machine's addresses", USE_A_MEDIUM, mistakes.join('\n'));
   const { disk, rule } = diskOf(said, machine, wish.disc.smallestDisk);
   // A disk that was shown as empty is not erased if the installer finds data on it.
   const wipe = disk.contents.length === 0 ? undefined : machine.wipe;
@@ -149,7 +149,7 @@ function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machi
   if (new RegExp(`"label": ?"${SEED_LABEL}"`, 'i').test(said('devices')))
     throw no(
       'seed',
-      `it has a volume labelled ${SEED_LABEL}, which the node would take for its seed`,
+      `it has a volume labelled ${SEED_LABEL}, which the node would mistake for its seed`,
       'detach that volume',
     );
   // Nothing uses them once the old system has stopped.
@@ -172,8 +172,8 @@ function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machi
   if (namesOne(all, disk.wwn)) return { disk, rule: { serial: disk.wwn } };
   throw no(
     'disk',
-    `${disk.path} has no serial of its own, and may have another name in the installer`,
-    'name it by its place: disk: {path: /dev/disk/by-path/...}',
+    `${disk.path} has no unique serial, and may have another name in the installer`,
+    'select it by path: disk: {path: /dev/disk/by-path/...}',
     evidence,
   );
 }
