@@ -1,3 +1,5 @@
+/** The parser of IP addresses, for both programs. */
+
 /** An IP address as a number. */
 interface Ip {
   readonly family: 'IPv4' | 'IPv6';
@@ -7,14 +9,27 @@ interface Ip {
 /** The same few hundred addresses are compared again and again, whenever a beacon is heard. */
 const parsed = new Map<string, Ip | undefined>();
 const PARSED_MOST = 4_096;
+const LONGEST = 'ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.255'.length;
 
-/** @returns undefined for what is no IP address; zones (`%eth0`) are none of an address */
+/**
+ * Leading zeros in IPv4 are read as decimal; {@link ipVersion} refuses them.
+ *
+ * @returns undefined for what is no IP address; zones (`%eth0`) are none of an address
+ */
 export function parseIp(text: string): Ip | undefined {
+  if (text.length > LONGEST) return undefined;
   if (parsed.has(text)) return parsed.get(text);
   if (parsed.size >= PARSED_MOST) parsed.clear();
   const ip = parse(text);
   parsed.set(text, ip);
   return ip;
+}
+
+/** 4 or 6 for an IP address, else 0. IPv4 with a leading zero is 0 too: some programs read it as octal. */
+export function ipVersion(text: string): 0 | 4 | 6 {
+  const family = parseIp(text)?.family;
+  if (family === 'IPv6') return 6;
+  return family === 'IPv4' && !/\b0\d/.test(text) ? 4 : 0;
 }
 
 function parse(text: string): Ip | undefined {
@@ -23,7 +38,7 @@ function parse(text: string): Ip | undefined {
     if (four.some((byte) => byte > 255)) return undefined;
     return { family: 'IPv4', value: four.reduce((value, byte) => (value << 8n) | BigInt(byte), 0n) };
   }
-  if (!/^[0-9a-fA-F:.]{2,45}$/.test(text) || !text.includes(':')) return undefined;
+  if (!/^[0-9a-fA-F:.]+$/.test(text) || !text.includes(':')) return undefined;
   // The URL parser knows all spellings and writes the shortest one without dots.
   const url = URL.parse(`http://[${text}]`);
   if (url === null) return undefined;
@@ -35,6 +50,24 @@ function parse(text: string): Ip | undefined {
     family: 'IPv6',
     value: all.reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n),
   };
+}
+
+/**
+ * Can another machine use it as our address? Neither loopback, unspecified, multicast, nor IPv6 link-local (it
+ * says nothing without an interface). IPv4 link-local addresses count: a LAN without DHCP has no others.
+ */
+export function isUsable(text: string): boolean {
+  const version = ipVersion(text);
+  if (version === 4)
+    return !(
+      sameNetwork(text, '0.0.0.0', 8) ||
+      sameNetwork(text, '127.0.0.0', 8) ||
+      sameNetwork(text, '224.0.0.0', 3)
+    );
+  if (version !== 6) return false;
+  const lower = text.toLowerCase();
+  if (/^[0:]*$/.test(lower) || /^[0:]*:0*1$/.test(lower)) return false;
+  return !/^(fe[89ab]|ff|(0*:)*(0*:)?:?ffff:)/.test(lower);
 }
 
 /** Is it in the network of the address with that many bits? */

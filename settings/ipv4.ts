@@ -1,4 +1,5 @@
 /** IPv4 addresses as numbers of 32 bits, and networks of them. Pure. */
+import { ipVersion, parseIp } from './ip-address.ts';
 
 export interface Network {
   /** The first address. */
@@ -7,13 +8,9 @@ export interface Network {
   readonly prefix: number;
 }
 
-/** Undefined when it is not four decimal numbers. */
+/** Undefined when it is not four decimal numbers without leading zeros. */
 export function parseIPv4(text: string): number | undefined {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text);
-  if (match === null) return undefined;
-  const bytes = match.slice(1).map(Number);
-  if (bytes.some((byte, index) => byte > 255 || String(byte) !== match[index + 1])) return undefined;
-  return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+  return ipVersion(text) === 4 ? Number(parseIp(text)?.value) : undefined;
 }
 
 export function formatIPv4(address: number): string {

@@ -1,5 +1,5 @@
 /** One entry of an inventory: hosts, each perhaps as `user@host:port`. No mistake repeats the entry. Pure. */
-import { z } from 'zod';
+import { ipVersion } from '../../settings/ip-address.ts';
 import { hostList, listItems } from './host-ranges.ts';
 
 export interface NamedHost {
@@ -17,7 +17,6 @@ export interface HostEntry {
 
 export const ACCOUNT = '[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}';
 const NAME = /^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$/;
-const ADDRESS_6 = z.ipv6();
 const EXPECTED_HOST = 'expected a host name, an address, or a range of them such as node-[01-20]';
 
 /** The entry, or what was expected instead. */
@@ -48,7 +47,8 @@ export function isPort(port: number): boolean {
 
 /** What was expected instead; undefined for a host name or an address. */
 export function hostMistake(host: string): string | undefined {
-  if (!NAME.test(host) && !isAddress6(host)) return EXPECTED_HOST;
+  // IPv6 without a zone: in ssh_config(5) a percent sign starts a token.
+  if (!NAME.test(host) && ipVersion(host) !== 6) return EXPECTED_HOST;
   const parts = /^\d+(\.\d+){3}$/.test(host) ? host.split('.') : [];
   if (parts.some((part) => Number(part) > 255)) return 'expected an address with numbers up to 255';
   // inet_aton(3): ssh would reach 10.0.0.8 for 10.0.0.010.
@@ -56,16 +56,11 @@ export function hostMistake(host: string): string | undefined {
   return isOctal ? 'expected an address without leading zeros: ssh reads them as octal' : undefined;
 }
 
-/** Without a zone: in ssh_config(5) a percent sign starts a token. */
-function isAddress6(text: string): boolean {
-  return text.includes(':') && /^[0-9a-f:.]+$/i.test(text) && ADDRESS_6.safeParse(text).success;
-}
-
 /** An IPv6 address has a port only when it is in brackets. */
 function withoutPort(text: string): readonly [string, number | undefined] {
   const [, inner = '', behind] = /^\[(.*)\](?::(\d+))?$/.exec(text) ?? [];
   const isBracketed =
-    isAddress6(inner.replace(/\[[^[\]]*\]/g, '1')) ||
+    ipVersion(inner.replace(/\[[^[\]]*\]/g, '1')) === 6 ||
     (behind !== undefined && /^[\w-]+\.[\w.-]+$/.test(inner));
   if (isBracketed) return [inner, behind === undefined ? undefined : Number(behind)];
   const [, host = text, port] = /^((?:[^:[\]]|\[[^[\]]*\])+):(\d+)$/.exec(text) ?? [];

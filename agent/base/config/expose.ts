@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ipVersion } from '../../../settings/ip-address.ts';
 import { type Mistake, valueAt } from '../../../settings/mistakes.ts';
 import { PORT_SETTINGS, port } from './ports.ts';
 
@@ -6,7 +7,7 @@ import { PORT_SETTINGS, port } from './ports.ts';
 const EXPOSABLE = ['page', 'jupyter', 'k3s-api'] as const;
 export type Exposable = (typeof EXPOSABLE)[number];
 
-const isAddress = (text: string) => z.union([z.ipv4(), z.ipv6()]).safeParse(text).success;
+const isAddress = (text: string) => ipVersion(text) !== 0;
 
 export const exposeSchema = z.strictObject({
   page: port.optional().describe('LAN port for the status page (HTTPS); closed if unset'),

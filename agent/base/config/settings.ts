@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ipVersion } from '../../../settings/ip-address.ts';
 import { formatIPv4, isPrivate, parseNetwork, sizeOf } from '../../../settings/ipv4.ts';
 import { LOG_LEVELS } from '../log.ts';
 import { exposeConflicts, exposeSchema } from './expose.ts';
@@ -206,8 +207,8 @@ function leavesOf(schema: z.ZodType, path: readonly string[]): SettingField[] {
 /** A DNS name or an IP address. */
 export function isHost(text: string): boolean {
   // Digits and dots that are not an address would be looked up by DNS forever.
-  if (/^[\d.]+$/.test(text)) return z.ipv4().safeParse(text).success;
-  return (text.includes(':') ? z.ipv6() : z.hostname()).safeParse(text).success;
+  if (/^[\d.]+$/.test(text)) return ipVersion(text) === 4;
+  return text.includes(':') ? ipVersion(text) === 6 : z.hostname().safeParse(text).success;
 }
 
 function isJoinAddress(text: string): boolean {
@@ -217,7 +218,7 @@ function isJoinAddress(text: string): boolean {
     );
   if (match === null) return false;
   // Four numbers that are not an address would be looked up by DNS forever.
-  if (/^[\d.]+$/.test(match[2] ?? '') && !z.ipv4().safeParse(match[2]).success) return false;
+  if (/^[\d.]+$/.test(match[2] ?? '') && ipVersion(match[2] ?? '') !== 4) return false;
   const number = match[5];
   return number === undefined || (Number(number) >= 1 && Number(number) <= 65535);
 }

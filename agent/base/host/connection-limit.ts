@@ -2,6 +2,7 @@
  * Which connections keep their place at a server that strangers can reach, and which one is closed when it is full.
  */
 import type { Server, Socket } from 'node:net';
+import { parseIp } from '../../../settings/ip-address.ts';
 
 export interface PlaceLimits {
   /** For peers that are not known, and as many again for those that are. */
@@ -43,16 +44,10 @@ export function makeRoom<Held extends Place>(
 
 /** An IPv4 address as it is; the first 64 bits of an IPv6 address. Pure. */
 export function groupOf(address: string): string {
-  if (!address.includes(':')) return address;
-  const [left = '', right] = (address.split('%')[0] ?? '').split('::');
-  const groups = (part: string | undefined) => (part ? part.split(':') : []);
-  const [before, after] = [groups(left), groups(right)];
-  const zeros = Math.max(0, 8 - before.length - after.length);
-  const all = [...before, ...Array<string>(right === undefined ? 0 : zeros).fill('0'), ...after];
-  return `${all
-    .slice(0, 4)
-    .map((group) => group.toLowerCase().replace(/^0+(?=.)/, ''))
-    .join(':')}::/64`;
+  const ip = parseIp(address.replace(/%.*/, ''));
+  if (ip?.family !== 'IPv6') return address;
+  const groups = [112n, 96n, 80n, 64n].map((shift) => ((ip.value >> shift) & 0xffffn).toString(16));
+  return `${groups.join(':')}::/64`;
 }
 
 /**

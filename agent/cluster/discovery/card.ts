@@ -1,13 +1,13 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { base58 } from '@scure/base';
 import * as z from 'zod';
+import { isUsable } from '../../../settings/ip-address.ts';
 import { inNetwork } from '../../../settings/ipv4.ts';
 import { type Card, cardSchema } from '../../base/records/card.ts';
 import { isForNewer } from '../../base/records/records.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
 import { sign, verify } from '../../node/identity/ed25519.ts';
 import { decodeKey, type Identity } from '../../node/identity/identity.ts';
-import { isUsable } from './ip.ts';
 import { withVersions } from './version-mismatch.ts';
 
 export const CARD_BYTES = 4 * 1024;

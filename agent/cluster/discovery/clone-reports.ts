@@ -1,4 +1,4 @@
-import { ipVersion } from './ip.ts';
+import { ipVersion } from '../../../settings/ip-address.ts';
 
 /**
  * Reports of single members that our identity is in use elsewhere, which would stop this node. One member may be a

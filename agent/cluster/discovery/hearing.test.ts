@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isUsable } from '../../../settings/ip-address.ts';
 import { broadcastOf, inNetwork } from '../../../settings/ipv4.ts';
 import { createLog } from '../../base/log.ts';
 import type { Contact, KnownCard, Member } from '../engine/resources.ts';
@@ -8,7 +9,6 @@ import { beat, startRhythm } from './beacon-schedule.ts';
 import { afterCall, planCalls } from './calls.ts';
 import { judge } from './clones.ts';
 import { ageContacts, BEACON_AGE_MS, NO_CONTACTS, noteContact, publish } from './contacts.ts';
-import { isUsable } from './ip.ts';
 import { joinsOf, splitAddress } from './joins.ts';
 import { lanLinks } from './links.ts';
 import { createRefusals } from './refusals.ts';

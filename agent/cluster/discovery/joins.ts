@@ -1,6 +1,6 @@
+import { ipVersion } from '../../../settings/ip-address.ts';
 import type { ServiceTarget } from '../../base/host/dns.ts';
 import type { Contact } from '../engine/resources.ts';
-import { ipVersion } from './ip.ts';
 
 /** One entry of `discovery.join`, or the SRV name of `discovery.dns`. */
 export interface Join {

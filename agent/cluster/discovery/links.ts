@@ -1,10 +1,9 @@
-import { bitsOf, sameAddress } from '../../../settings/ip-address.ts';
+import { bitsOf, isUsable, sameAddress } from '../../../settings/ip-address.ts';
 import { broadcastOf } from '../../../settings/ipv4.ts';
 import type { Interface } from '../../base/host/links.ts';
 import { links as gateway } from '../../base/host.ts';
 import type { Controller, Outcome } from '../engine/controller.ts';
 import type { Link, LinkAddress } from '../engine/resources.ts';
-import { isUsable } from './ip.ts';
 
 /** How long a changed address may go unnoticed. */
 const LOOK_MS = 2_000;

@@ -1,9 +1,8 @@
 import * as path from 'node:path';
-import { withPort } from '../../../settings/ip-address.ts';
+import { ipVersion, withPort } from '../../../settings/ip-address.ts';
 import { exposedPorts, lanDomain } from '../../base/config/expose.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock, files, programs, tcp } from '../../base/host.ts';
-import { ipVersion } from '../../cluster/discovery/ip.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import { digestOfConfig } from '../../cluster/engine/child-units.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
