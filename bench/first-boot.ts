@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
+import { writeVolume } from '../build/assemble/seed/volume.ts';
 import { clock } from '../build/host.ts';
 import { type SeedInput, seedFiles } from '../firstboot/seed.ts';
-import { writeVolume } from '../firstboot/volume.ts';
 import type { Machine } from '../qemu/machine.ts';
 import { waitFor } from '../qemu/wait.ts';
 import { makeNode } from '../test/nodes.ts';

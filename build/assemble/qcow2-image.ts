@@ -51,10 +51,10 @@ export function diskFiles(plan: Plan): LayerFile[] {
 
 /** The whole disk as segments. */
 export async function diskImage(options: AssembleOptions): Promise<DiskImage> {
-  const { plan, root, ids, epoch, workFolder, signal } = options;
+  const { plan, root, ids, epoch } = options;
   assertRoom(root, plan);
   const layout = diskLayout(plan.diskBytes, plan.rootBytes);
-  const table = await partitionTable(layout, ids, workFolder, signal);
+  const table = partitionTable(layout, ids);
   const esp = makeEsp(bootChain(options, GRUB_STUB), {
     size: layout.esp.length,
     volume: ids.espVolume,

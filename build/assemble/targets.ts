@@ -35,7 +35,7 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
   qcow2: {
     suffix: '',
     extension: 'qcow2',
-    programs: ['sfdisk'],
+    programs: [],
     ownFiles: diskFiles,
     assemble: assembleQcow2,
   },

@@ -3,7 +3,6 @@ import * as path from 'node:path';
 import { Option } from 'commander';
 import { readClusterKey, readPublicKeys } from '../../firstboot/secrets.ts';
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
-import { writeVolume } from '../../firstboot/volume.ts';
 import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import { chooseAccelerator } from '../../qemu/accel.ts';
 import { FIRMWARE_KINDS, type FirmwareKind } from '../../qemu/argv.ts';
@@ -21,6 +20,7 @@ import {
 } from '../../qemu/shell.ts';
 import { attachConsole } from '../../qemu/terminal.ts';
 import { seconds } from '../../qemu/wait.ts';
+import { writeVolume } from '../assemble/seed/volume.ts';
 import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';

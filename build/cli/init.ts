@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { seedFiles } from '../../firstboot/seed.ts';
-import { SEED_INTENT, writeVolume } from '../../firstboot/volume.ts';
 import { encodingOf } from '../../settings/text.ts';
+import { SEED_INTENT, writeVolume } from '../assemble/seed/volume.ts';
 import { DEFINITION_NAME, loadDefinition } from '../definition/load.ts';
 import { definitionTemplate } from '../definition/template.ts';
 import { OperatorError } from '../errors.ts';
@@ -106,9 +106,12 @@ async function initialise(folder: string, force: boolean, signal?: AbortSignal):
     if (!replaces) made.push(definition);
 
     if (seedStays !== undefined) kept.push(seed);
-    const seedMissing = seedStays ?? (await writeSeed(definition, seed, signal));
-    if (seedMissing === undefined) written.push(seed);
-    return { folder, written, kept, ...(seedMissing === undefined ? {} : { seedMissing }) };
+    else {
+      const input = await seedInput(await loadDefinition(definition), { format: 'fat', key: true });
+      await writeVolume(seedFiles(input), 'fat', seed, signal);
+      written.push(seed);
+    }
+    return { folder, written, kept, ...(seedStays === undefined ? {} : { seedMissing: seedStays }) };
   } catch (error) {
     for (const file of made.toReversed()) await files.remove(file);
     throw error;
@@ -134,22 +137,6 @@ async function assertKeepsModes(folder: string): Promise<void> {
     message: `cannot create a key in ${folder}: ${fileSystemName(await places.fileSystemOf(folder))} does not store permissions, so every user of this machine could read the key; nothing was written`,
     fix: MODELESS_FIX,
   });
-}
-
-/** The seed of a definition. Without the programs for it the rest of the folder is still of use. */
-async function writeSeed(
-  definition: string,
-  seed: string,
-  signal?: AbortSignal,
-): Promise<string | undefined> {
-  try {
-    const input = await seedInput(await loadDefinition(definition), { format: 'fat', key: true });
-    await writeVolume(seedFiles(input), 'fat', seed, signal);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof OperatorError) || error.code !== 'program.missing') throw error;
-    return `${error.message}; run ${COMMAND} doctor --fix, then ${COMMAND} seed --format fat`;
-  }
 }
 
 /** 32 random bytes in base64, only for the owner. Fails when the file is there, whoever made it. */

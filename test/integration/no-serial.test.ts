@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { writeVolume } from '../../firstboot/volume.ts';
+import { writeVolume } from '../../build/assemble/seed/volume.ts';
 import { rebootGuest } from '../../qemu/booted.ts';
 import { newKey } from '../cluster/forming.ts';
 import { seedTexts } from '../cluster/systemd/seed-files.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, ftruncateSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
@@ -19,11 +20,34 @@ function partitionsOf(size: number) {
   ];
 }
 
+/** Both copies of the table that sfdisk writes into an empty file. */
+function sfdiskTable(file: string, size: number) {
+  const rows = partitionsOf(size).map(
+    ({ offset, length, type, uuid, name }) =>
+      `start=${offset / 512}, size=${length / 512}, type=${type}, uuid=${uuid}, name="${name}"`,
+  );
+  const input = ['label: gpt', `label-id: ${IDS.disk}`, 'first-lba: 2048', ...rows, ''].join('\n');
+  const descriptor = openSync(file, 'w+');
+  const read = (offset: number, length: number) => {
+    const source = Buffer.alloc(length);
+    readSync(descriptor, source, 0, length, offset);
+    return { offset, length, source };
+  };
+  try {
+    ftruncateSync(descriptor, size);
+    execFileSync('sfdisk', ['--quiet', file], { input });
+    return [read(0, 34 * 512), read(size - 33 * 512, 33 * 512)];
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 for (const size of [8e9 - (8e9 % 512), 2048 * MIB, 2 ** 41 + 512 * 77]) {
-  test(`on a disk of ${size} bytes the table is byte for byte that of sfdisk`, async (t) => {
+  test(`on a disk of ${size} bytes the table is byte for byte that of sfdisk`, (t) => {
     const folder = mkdtempSync(path.join(tmpdir(), 'gpt.'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const [start, end] = await partitionTable(diskLayout(size, 512 * MIB), IDS, folder);
+    const [start, end] = sfdiskTable(path.join(folder, 'disk'), size);
+    assert.deepEqual(partitionTable(diskLayout(size, 512 * MIB), IDS), [start, end]);
     const { primary, backup } = makeTable({ size, sector: 512, uuid: IDS.disk }, partitionsOf(size));
     assert.deepEqual(primary, start?.source);
     assert.deepEqual(backup, { offset: end?.offset, bytes: end?.source });

@@ -1,6 +1,5 @@
 /**
- * A GPT for any disk: 512 or 4096 bytes a sector, of any size. The build makes its tables with sfdisk for an image
- * of a known size; the installer meets the disk at the end.
+ * A GPT for any disk: 512 or 4096 bytes a sector, of any size. The build and the installer both write theirs here.
  *
  * Source: UEFI specification 2.10, section 5.3 (header, entries) and 5.2.3 (protective MBR).
  */

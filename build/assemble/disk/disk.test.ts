@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { test } from 'node:test';
+import { readTable } from '../../../agent/base/media/gpt.ts';
 import { matchesGolden } from '../../../qemu/golden.ts';
 import { inOrder, type Segment } from '../segments.ts';
 import { freshFolder, needs, output, writeRaw } from '../testing/images.ts';
@@ -31,8 +31,7 @@ for (const size of [2048 * MIB, 8192 * MIB, 2 ** 43]) {
   test(`sfdisk accepts the partition table of a disk of ${size / MIB} MiB`, needs('sfdisk'), async (t) => {
     const folder = freshFolder(t);
     const layout = diskLayout(size, 1024 * MIB);
-    const table = await partitionTable(layout, IDS, folder);
-    assert.deepEqual(await fs.readdir(folder), []);
+    const table = partitionTable(layout, IDS);
     const disk = await writeRaw(inOrder(size, table), path.join(folder, 'disk.raw'));
     assert.match(output(['sfdisk', '--verify', disk]), /No errors detected/);
     const { partitiontable: found } = JSON.parse(output(['sfdisk', '--json', disk])) as {
@@ -57,16 +56,15 @@ for (const size of [2048 * MIB, 8192 * MIB, 2 ** 43]) {
   });
 }
 
-test('a disk too large for a file on the host is an operator error', async (t) => {
-  await assert.rejects(partitionTable(diskLayout(2 ** 52, MIB), IDS, freshFolder(t)), {
-    code: 'file.unwritable',
-  });
+test('a disk too large for a file on the host gets its table', () => {
+  const [start, end] = partitionTable(diskLayout(2 ** 52, MIB), IDS);
+  assert.equal(readTable(start?.source as Buffer, 512)?.length, 3);
+  assert.equal(end?.offset, 2 ** 52 - 33 * 512);
 });
 
-test('the partition table is byte-identical every time', needs('sfdisk'), async (t) => {
-  const folder = freshFolder(t);
+test('the partition table is byte-identical every time', () => {
   const layout = diskLayout(2048 * MIB, MIB);
-  assert.deepEqual(await partitionTable(layout, IDS, folder), await partitionTable(layout, IDS, folder));
+  assert.deepEqual(partitionTable(layout, IDS), partitionTable(layout, IDS));
 });
 
 const LAYOUT = diskLayout(2048 * MIB, MIB);

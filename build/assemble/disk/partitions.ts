@@ -2,8 +2,7 @@
  * The partition table: GPT with a BIOS boot partition, an EFI system partition and the root of this image. The first
  * start adds the place for the next root and the state, which takes the rest of the disk: see image-layers/base/state.ts.
  */
-import * as path from 'node:path';
-import { files, run } from '../../host.ts';
+import { makeTable } from '../../../agent/base/media/gpt.ts';
 import type { Segment } from '../segments.ts';
 import type { DiskIdentifiers } from './identifiers.ts';
 
@@ -38,49 +37,15 @@ export function diskLayout(size: number, rootBytes: number): DiskLayout {
   };
 }
 
-/** The script for sfdisk(8). */
-function sfdiskScript(layout: DiskLayout, ids: DiskIdentifiers): string {
-  const line = (part: { offset: number; length: number }, type: string, uuid: string, name: string) =>
-    `start=${part.offset / SECTOR}, size=${part.length / SECTOR}, type=${type}, uuid=${uuid.toUpperCase()}, name="${name}"`;
+/** Both copies of the table. Pure. */
+export function partitionTable({ size, biosBoot, esp, root }: DiskLayout, ids: DiskIdentifiers): Segment[] {
+  const { primary, backup } = makeTable({ size, sector: SECTOR, uuid: ids.disk }, [
+    { name: 'bios-boot', type: PARTITION_TYPES.biosBoot, uuid: ids.biosBoot, ...biosBoot },
+    { name: 'esp', type: PARTITION_TYPES.esp, uuid: ids.esp, ...esp },
+    { name: 'root-a', type: PARTITION_TYPES.root, uuid: ids.root, ...root },
+  ]);
   return [
-    'label: gpt',
-    `label-id: ${ids.disk.toUpperCase()}`,
-    `first-lba: ${MIB / SECTOR}`,
-    line(layout.biosBoot, PARTITION_TYPES.biosBoot, ids.biosBoot, 'bios-boot'),
-    line(layout.esp, PARTITION_TYPES.esp, ids.esp, 'esp'),
-    line(layout.root, PARTITION_TYPES.root, ids.root, 'root-a'),
-    '',
-  ].join('\n');
-}
-
-/** Both copies of the table, made by sfdisk on an empty file. */
-export async function partitionTable(
-  layout: DiskLayout,
-  ids: DiskIdentifiers,
-  workFolder: string,
-  signal?: AbortSignal,
-): Promise<Segment[]> {
-  const file = path.join(workFolder, 'table.raw');
-  const handle = await files.openFile(file, 'w');
-  try {
-    await handle.truncate(layout.size);
-  } catch (cause) {
-    // The size limit of the host's file system, for one: 16 TiB on ext4.
-    throw files.storageError('file.unwritable', `cannot make ${file} with ${layout.size} bytes`, cause);
-  } finally {
-    await handle.close();
-  }
-  await run(['sfdisk', '--quiet', file], { input: sfdiskScript(layout, ids), signal });
-  const table = await files.openFile(file, 'r');
-  try {
-    const read = async (offset: number, length: number): Promise<Segment> => {
-      const source = Buffer.alloc(length);
-      await table.read(source, 0, length, offset);
-      return { offset, length, source };
-    };
-    return [await read(0, 34 * SECTOR), await read(layout.size - 33 * SECTOR, 33 * SECTOR)];
-  } finally {
-    await table.close();
-    await files.remove(file);
-  }
+    { offset: 0, length: primary.length, source: primary },
+    { offset: backup.offset, length: backup.bytes.length, source: backup.bytes },
+  ];
 }

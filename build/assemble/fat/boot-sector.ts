@@ -19,7 +19,7 @@ export function encodeReserved(geometry: Geometry, identity: Identity, used: num
   const { bits, sector, reserved, clusters } = geometry;
   const bytes = Buffer.alloc(reserved);
   encodeBootSector(geometry, identity).copy(bytes);
-  if (bits === 16) return bytes;
+  if (bits !== 32) return bytes;
   const info = bytes.subarray(INFO_SECTOR * sector);
   info.write('RRaA', 0, 'latin1');
   info.write('rrAa', 484, 'latin1');
@@ -35,7 +35,7 @@ function encodeBootSector(geometry: Geometry, { label, volume }: Identity): Buff
   const { bits, size, sector, cluster, reserved, table, root } = geometry;
   const boot = Buffer.alloc(512);
   const sectors = size / sector;
-  /** Of the fields that both kinds have behind their own. */
+  /** Of the fields that all kinds have behind their own. */
   const rest = bits === 32 ? 64 : 36;
   const code = rest + 26;
   boot.set([0xeb, code - 2, 0x90]);

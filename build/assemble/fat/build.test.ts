@@ -30,6 +30,7 @@ for (const [bits, shape] of [
   [32, { size: 264 * MIB, sector: 512, cluster: 4096 }],
   [16, { size: 64 * MIB, sector: 512, cluster: 2048 }],
   [16, { size: 64 * MIB, sector: 4096, cluster: 4096 }],
+  [12, { size: 4 * MIB, sector: 512, cluster: 2048 }],
 ] as const) {
   const words = `FAT${bits} with sectors of ${shape.sector} and clusters of ${shape.cluster}`;
   test(`a ${words} is clean, has its files, and takes another one`, TOOLS, async (t) => {
@@ -60,4 +61,8 @@ test('files that do not fit are refused in numbers', () => {
 
 test('a size at which readers could take a FAT16 for a FAT32 is refused', () => {
   assert.throws(() => geometryOf({ size: 257 * MIB - 512 * 1024, sector: 512, cluster: 4096 }), /no FAT/);
+});
+
+test('a size at which readers could take a FAT12 for a FAT16 is refused', () => {
+  assert.throws(() => geometryOf({ size: 8 * MIB, sector: 512, cluster: 2048 }), /no FAT/);
 });

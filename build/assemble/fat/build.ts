@@ -1,6 +1,6 @@
 /**
- * Builds a FAT16 or FAT32 from a few files, whose data stays where it is. mkfs.vfat and mcopy would copy kernel and
- * initramfs three times, and their versions would decide the bytes.
+ * Builds a FAT12, FAT16 or FAT32 from a few files, whose data stays where it is. mkfs.vfat and mcopy would copy kernel
+ * and initramfs three times, and their versions would decide the bytes.
  *
  * The result passes `fsck.vfat` without a remark.
  */
@@ -104,12 +104,17 @@ function entriesOf(folder: string, { label, folders, files, runs }: Volume): Dir
 /** Each entry names the next cluster of its file. */
 function encodeTable({ bits, table }: Geometry, runs: readonly Run[]): Buffer {
   const bytes = Buffer.alloc(table);
-  const last = bits === 32 ? 0x0fff_ffff : 0xffff;
-  const set = (cluster: number, next: number) => bytes.writeUIntLE(next, cluster * (bits / 8), bits / 8);
+  const last = bits === 32 ? 0x0fff_ffff : 2 ** bits - 1;
+  const width = Math.ceil(bits / 8);
+  // Two entries of a FAT12 share a byte: every odd one starts in its upper half.
+  const set = (cluster: number, next: number) => {
+    const [at, skipped] = [Math.floor((cluster * bits) / 8), (cluster * bits) % 8];
+    bytes.writeUIntLE(bytes.readUIntLE(at, width) | (next << skipped), at, width);
+  };
   set(0, last - 0xff + MEDIA);
   set(1, last);
   for (const { first, count } of runs) {
-    for (let cluster = first; cluster < first + count; cluster++) set(cluster, cluster + 1);
+    for (let cluster = first; cluster < first + count - 1; cluster++) set(cluster, cluster + 1);
     set(first + count - 1, last);
   }
   return bytes;

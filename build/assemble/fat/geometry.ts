@@ -13,7 +13,7 @@ export interface FatShape {
 /** All in bytes, but for `bits` and `clusters`. */
 export interface Geometry extends FatShape {
   /** Of an entry of a table. Readers tell it from the number of clusters, whatever the volume calls itself. */
-  readonly bits: 16 | 32;
+  readonly bits: 12 | 16 | 32;
   /** Before the first of the two tables. */
   readonly reserved: number;
   readonly table: number;
@@ -27,12 +27,12 @@ export interface Geometry extends FatShape {
 export const FIRST_CLUSTER = 2;
 export const ENTRY_SIZE = 32;
 /** The specification advises to stay 16 clusters away from the limits, 4,085 and 65,525. */
-const CLUSTERS = { 16: [4_101, 65_508], 32: [65_541, 0x0fff_ff00] } as const;
+const CLUSTERS = { 12: [1, 4_068], 16: [4_101, 65_508], 32: [65_541, 0x0fff_ff00] } as const;
 
-/** Pure. @throws Error when the clusters are too few, or about as many as divide FAT16 from FAT32 */
+/** Pure. @throws Error when the clusters are too few, or about as many as divide one kind of FAT from the next */
 export function geometryOf(shape: FatShape): Geometry {
   const { size, sector, cluster } = shape;
-  for (const bits of [32, 16] as const) {
+  for (const bits of [32, 16, 12] as const) {
     const table = upTo((size / cluster + FIRST_CLUSTER) * (bits / 8), sector);
     const root = bits === 32 ? 0 : 512 * ENTRY_SIZE;
     const data = upTo((bits === 32 ? 32 : 1) * sector + 2 * table + root, cluster);

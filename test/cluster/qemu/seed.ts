@@ -1,5 +1,5 @@
+import { writeVolume } from '../../../build/assemble/seed/volume.ts';
 import { files } from '../../../build/host.ts';
-import { writeVolume } from '../../../firstboot/volume.ts';
 import type { Seed } from '../machines.ts';
 import { seedTexts } from '../systemd/seed-files.ts';
 

@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
-import { COMMAND, files, run, SUDO_COMMAND, thisMachine, tryRun } from '../build/host.ts';
-import type { Intent } from '../build/may-write.ts';
+import { SEED_LABEL, type SeedFile, volumeId } from '../../../firstboot/seed.ts';
+import { OperatorError } from '../../errors.ts';
+import { COMMAND, files, run, SUDO_COMMAND, thisMachine, tryRun } from '../../host.ts';
+import type { Intent } from '../../may-write.ts';
+import { buildFat } from '../fat/build.ts';
+import { imageOf, wholeImage } from '../segments.ts';
 import { isFirstIso, MOST_FILES, matchesSerial, mayBeFirstFat } from './first-volumes.ts';
-import { SEED_LABEL, type SeedFile, volumeId } from './seed.ts';
 
 export const SEED_FORMATS = ['iso', 'fat'] as const;
 export type SeedFormat = (typeof SEED_FORMATS)[number];
@@ -11,7 +14,7 @@ export type SeedFormat = (typeof SEED_FORMATS)[number];
 /** All time stamps of a seed: 2026-01-01, after what FAT can express (1980) and fixed. */
 const EPOCH = 1_767_225_600;
 /** Small enough to attach anywhere, and with room for what is added by hand. */
-const FAT_KIB = 4096;
+const FAT_SHAPE = { size: 4 * 1024 * 1024, sector: 512, cluster: 2048 } as const;
 /** An unused sector after the volume, by which we recognize a volume that was not edited. */
 const TAIL = 2048;
 const TAIL_WORDS = 'clusteros-build wrote this seed; sha256:';
@@ -29,21 +32,9 @@ export async function writeVolume(
   signal?: AbortSignal,
 ): Promise<void> {
   const target = path.resolve(output);
-  const folder = path.dirname(target);
-  // Beside the result, for the rename; private, for the key.
-  const work = await files.makeWorkFolder(folder, '.seed');
-  try {
-    const tree = path.join(work, 'tree');
-    await layOut(seed, tree);
-    const image = path.join(work, 'image');
-    const env = { SOURCE_DATE_EPOCH: String(EPOCH) };
-    if (format === 'iso') await run(isoArgv(tree, image), { env, signal });
-    else await makeFat(seed, tree, image, env, signal);
-    // By way of a file that is 0600 from its first byte.
-    await files.writeAtomic(target, withTail(await files.readBytes(image)), 0o600);
-  } finally {
-    await files.remove(work);
-  }
+  const volume = format === 'fat' ? await makeFat(seed) : await makeIso(seed, path.dirname(target), signal);
+  // By way of a file that is 0600 from its first byte.
+  await files.writeAtomic(target, withTail(volume), 0o600);
 }
 
 /** For the gateway, before a volume is written where the operator says. */
@@ -94,20 +85,36 @@ function isoArgv(tree: string, image: string): string[] {
   ];
 }
 
-async function makeFat(
-  seed: readonly SeedFile[],
-  tree: string,
-  image: string,
-  env: Record<string, string>,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const options = { env, signal };
-  const format = ['mkfs.vfat', '--invariant', '-n', SEED_LABEL, '-i', volumeId(seed)];
-  await run([...format, '-C', image, String(FAT_KIB)], options);
-  await run(['mmd', '-i', image, '::/clusteros'], options);
-  // One after the other, in the order of the list: the order of the entries is part of the bytes.
-  for (const { path: name } of seed) {
-    await run(['mcopy', '-m', '-i', image, path.join(tree, name), `::/${name}`], options);
+async function makeIso(seed: readonly SeedFile[], folder: string, signal?: AbortSignal): Promise<Buffer> {
+  // Private, for the key.
+  const work = await files.makeWorkFolder(folder, '.seed');
+  try {
+    const tree = path.join(work, 'tree');
+    await layOut(seed, tree);
+    const image = path.join(work, 'image');
+    await run(isoArgv(tree, image), { env: { SOURCE_DATE_EPOCH: String(EPOCH) }, signal });
+    return await files.readBytes(image);
+  } finally {
+    await files.remove(work);
+  }
+}
+
+async function makeFat(seed: readonly SeedFile[]): Promise<Buffer> {
+  const contents = seed.map(({ path: name, text }) => ({ path: name, content: imageOf(Buffer.from(text)) }));
+  try {
+    return await wholeImage(
+      buildFat(contents, { ...FAT_SHAPE, label: SEED_LABEL, volume: volumeId(seed), epoch: EPOCH }),
+    );
+  } catch (cause) {
+    if (!(cause instanceof OperatorError) || cause.code !== 'disk.too-small') throw cause;
+    // The code and exit status of an oversized seed are part of the interface.
+    throw new OperatorError({
+      code: 'command.failed',
+      exit: 'command',
+      message: 'the seed does not fit into a FAT volume of 4 MiB',
+      fix: `shorten the definition, or run: ${COMMAND} seed --format iso`,
+      cause,
+    });
   }
 }
 

@@ -1,5 +1,5 @@
 /** Seeds of the first release have no mark. They are recognized by what else shows that nobody has changed them. Pure. */
-import { SEED_LABEL, type SeedFile, volumeId } from './seed.ts';
+import { SEED_LABEL, type SeedFile, volumeId } from '../../../firstboot/seed.ts';
 
 const DATE = '2026010100000000';
 /** In the order in which the serial number covers them. */

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
-import { files, run, which } from '../build/host.ts';
-import type { SeedFile } from './seed.ts';
+import type { SeedFile } from '../../../firstboot/seed.ts';
+import { files, run, which } from '../../host.ts';
 import { SEED_FORMATS, type SeedFormat, writeVolume } from './volume.ts';
 
 const folder = await files.makeWorkFolder(tmpdir(), 'cosseed');
@@ -19,7 +19,7 @@ const seed: SeedFile[] = [
   { path: 'user-data', text: '#cloud-config\n' },
 ];
 
-const programs = { iso: ['xorriso'], fat: ['mkfs.vfat', 'mcopy'] } satisfies Record<SeedFormat, string[]>;
+const programs = { iso: ['xorriso'], fat: ['mtype'] } satisfies Record<SeedFormat, string[]>;
 const missing = async (format: SeedFormat) =>
   (await Promise.all(programs[format].map(which))).includes(undefined) && `${programs[format]} not installed`;
 const digestOf = async (file: string) =>
@@ -65,8 +65,8 @@ test('a failed write keeps the old volume and leaves nothing else', async () => 
   await files.writeAtomic(file, 'older');
   const tooLarge: SeedFile[] = [{ path: 'clusteros/large', text: 'x'.repeat(8 * 1024 * 1024) }];
   await assert.rejects(writeVolume(tooLarge, 'fat', file), {
-    code: /command\.failed|program\.missing/,
-  } as never);
+    code: 'command.failed',
+  });
   assert.equal(await files.readText(file), 'older');
   assert.deepEqual(await files.listFolder(path.dirname(file)), ['seed.fat']);
 });
