@@ -146,7 +146,7 @@ test('an address or route inside a range of the mesh, or of k3s with that layer,
   assert.equal(typeof defined('ethernets: {e: {routes: [{to: 10.0.0.0/8}]}}'), 'object');
   assert.equal(typeof defined(lan('10.42.0.9/13'), 'node: {mesh: {range: 172.20.0.0/16}}'), 'object');
   assert.equal(typeof defined(lan('10.43.0.9/24')), 'object');
-  assert.match(String(defined(lan('10.43.0.9/24'), 'layers: {k3s: true}')), /Kubernetes' services/);
+  assert.match(String(defined(lan('10.43.0.9/24'), 'layers: {k3s: true}')), /Kubernetes service range/);
 });
 
 test('a dotted netmask beside a gateway is one mistake, with its line', () => {

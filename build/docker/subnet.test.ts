@@ -4,7 +4,7 @@ import { assertSubnetApart } from './subnet.ts';
 
 test('a subnet that overlaps the mesh, or the pods of a cluster with k3s, is refused', () => {
   assert.throws(() => assertSubnetApart('10.40.0.0/13', '10.42.0.0/16', false), /overlaps the mesh range/);
-  assert.throws(() => assertSubnetApart('10.44.1.0/24', '10.42.0.0/16', true), /Kubernetes' pods/);
+  assert.throws(() => assertSubnetApart('10.44.1.0/24', '10.42.0.0/16', true), /Kubernetes pod range/);
   assert.doesNotThrow(() => assertSubnetApart('10.44.1.0/24', '10.42.0.0/16', false));
 });
 

@@ -19,7 +19,7 @@ test('a LAN that contains a range is reported although the address is outside of
   assert.deepEqual(said([lan('10.40.0.10', 13)]), [
     'the network 10.40.0.10/13 of bond0 overlaps the mesh range 10.42.0.0/16',
   ]);
-  assert.match(said([lan('10.44.3.1', 24)]).join(), /Kubernetes' pods/);
+  assert.match(said([lan('10.44.3.1', 24)]).join(), /Kubernetes pod range/);
   assert.deepEqual(said([lan('10.40.0.10', 15)]), []);
 });
 

@@ -69,7 +69,7 @@ test('a waiting node shows what it waits for, and where to put it', () => {
   state    waiting for a cluster key
            the one from the seed was refused: it decodes to 31 bytes; expected
            base64 of exactly 32 bytes
-  to do    put it as clusteros/cluster.key on a volume labelled CIDATA, or run:
+  fix      put it as clusteros/cluster.key on a volume labelled CIDATA, or run:
            sudo install -m 600 FILE /etc/clusteros/cluster.key
   seed     1 other file ignored
 

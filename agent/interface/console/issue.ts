@@ -22,7 +22,7 @@ export function renderIssue(status: StatusDocument): string {
       .flatMap((condition, index) => [
         ...(index === 0 ? [] : wrap('  and      ', condition.summary)),
         ...(condition.evidence === undefined ? [] : wrap('           ', condition.evidence)),
-        ...wrap('  to do    ', condition.endedBy),
+        ...wrap('  fix      ', condition.endedBy),
       ]),
     ...seedLines(status),
   ];

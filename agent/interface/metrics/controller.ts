@@ -64,7 +64,7 @@ function condition(at: string, port: number, error: unknown) {
     summary: busy ? `the metrics port ${at} is in use` : `cannot serve metrics on ${at}`,
     evidence: message,
     endedBy: busy
-      ? `stop what listens there (ss -ltnp sport = ${port}), or set metrics.port; retried every ${RETRY_MS / 1000} s`
-      : `retried every ${RETRY_MS / 1000} s`,
+      ? `stop the process that listens there (ss -ltnp sport = ${port}), or set metrics.port; the agent retries every ${RETRY_MS / 1000} s`
+      : `see journalctl -u node-agent; the agent retries every ${RETRY_MS / 1000} s`,
   };
 }

@@ -50,7 +50,7 @@ export function renderMetrics(measured: Measured): string {
 
 function metricsOf({ state, version, view, peers, events, refusals, process }: Measured): Metric[] {
   return [
-    gauge('clusteros_up', 'The agent runs.', [{ value: 1, labels: { version } }]),
+    gauge('clusteros_up', 'The agent is running.', [{ value: 1, labels: { version } }]),
     gauge('clusteros_state', 'State of the node, 1 for the current one.', oneOf('state', STATES, state)),
     ...clusterMetrics(view),
     ...workMetrics(view),
@@ -58,10 +58,10 @@ function metricsOf({ state, version, view, peers, events, refusals, process }: M
     ...meshMetrics(view, peers),
     ...etcdMetrics(view),
     // A gauge, not a counter: peers that have been forgotten no longer count.
-    gauge('clusteros_refusals', 'Times that peers were refused, of those remembered.', number(refusals)),
+    gauge('clusteros_refusals', 'Number of recent peer refusals.', number(refusals)),
     counter('clusteros_events_total', 'Events since the agent started.', events),
-    gauge('clusteros_agent_resident_bytes', 'Memory of the agent.', number(process.residentBytes)),
-    counter('clusteros_agent_cpu_seconds_total', 'Processor time of the agent.', process.cpuSeconds),
+    gauge('clusteros_agent_resident_bytes', 'Resident memory of the agent.', number(process.residentBytes)),
+    counter('clusteros_agent_cpu_seconds_total', 'CPU time used by the agent.', process.cpuSeconds),
   ];
 }
 
@@ -77,7 +77,7 @@ function clusterMetrics(view: ClusterView | undefined): Metric[] {
     ),
     gauge(
       'clusteros_cluster_confirmed',
-      'A second node has joined, or a majority of those expected.',
+      'A second node, or a majority of the expected nodes, has joined.',
       bit(view?.cluster.confirmed),
     ),
     gauge('clusteros_quorum', 'etcd answered a linearizable read recently.', bit(consensus?.quorum)),
@@ -85,7 +85,7 @@ function clusterMetrics(view: ClusterView | undefined): Metric[] {
     gauge('clusteros_voters_alive', 'Voters that gossip says are alive.', number(consensus?.votersAlive)),
     gauge(
       'clusteros_place',
-      'Place of this node in Raft, 1 for the current one.',
+      'Raft membership of this node, 1 for the current one.',
       consensus === undefined ? [] : oneOf('place', PLACES, consensus.place),
     ),
     gauge('clusteros_raft_leader', 'The Raft leader is on this node.', bit(self?.leader)),
@@ -103,14 +103,14 @@ function workMetrics(view: ClusterView | undefined): Metric[] {
     ),
     gauge(
       'clusteros_workload_running',
-      'The workload runs on this node; absent where settings or labels keep it away.',
+      'The workload runs on this node; absent where settings or labels exclude it.',
       workloads
         .filter(({ state }) => state !== 'unwanted')
         .map(({ name: workload, state }) => ({ labels: { workload }, value: Number(state === 'running') })),
     ),
     gauge(
       'clusteros_role_work',
-      'Values that a role held here reports about its work.',
+      'Values reported by a role that this node holds.',
       roles
         .filter(({ here }) => here === 'holding')
         .flatMap(({ role, numbers = {} }) =>
@@ -119,17 +119,17 @@ function workMetrics(view: ClusterView | undefined): Metric[] {
     ),
     gauge(
       'clusteros_role_state_copies',
-      'Other nodes that have the state of a role that is held here.',
+      'Other nodes with a replica of a role that this node holds.',
       replicasOf(roles, ({ copies }) => copies.length),
     ),
     gauge(
       'clusteros_role_state_lag_seconds',
-      'Age of the oldest change of that state that only this node has.',
+      'Age of the oldest unreplicated change to the state of a role.',
       replicasOf(roles, ({ lagSeconds }) => lagSeconds),
     ),
     gauge(
       'clusteros_role_state_lag_bytes',
-      'Size of the files that changed since.',
+      'Size of the files with unreplicated changes.',
       replicasOf(roles, ({ lagBytes }) => lagBytes),
     ),
   ];
@@ -140,15 +140,19 @@ function timerMetrics(view: ClusterView | undefined): Metric[] {
   return [
     gauge(
       'clusteros_timers_step',
-      'Pace of this node, 1 for the current one.',
+      'Timing profile of this node, 1 for the current one.',
       timers === undefined ? [] : oneOf('step', STEP_NAMES, timers.step),
     ),
     gauge(
       'clusteros_lateness_seconds',
-      'How late things happen on this machine, by cause, as of the last change.',
+      'Delays measured on this machine, by cause, as of the last change.',
       latenessOf(timers?.lateness),
     ),
-    gauge('clusteros_role_lease_seconds', 'Lease of a role on this node.', number(timers?.leaseSeconds)),
+    gauge(
+      'clusteros_role_lease_seconds',
+      'Duration of a role lease on this node.',
+      number(timers?.leaseSeconds),
+    ),
   ];
 }
 
@@ -169,16 +173,16 @@ function etcdMetrics(view: ClusterView | undefined): Metric[] {
   const { consensus } = view ?? {};
   return [
     gauge('clusteros_etcd_db_bytes', "Size of etcd's database on disk.", number(consensus?.databaseBytes)),
-    gauge('clusteros_etcd_quota_bytes', "Limit of etcd's database.", number(consensus?.quotaBytes)),
+    gauge('clusteros_etcd_quota_bytes', "Size limit of etcd's database.", number(consensus?.quotaBytes)),
     gauge('clusteros_etcd_alarms', 'Alarms that etcd has raised.', number(consensus?.alarms.length)),
     gauge(
       'clusteros_snapshot_age_seconds',
-      "Age of the newest snapshot of etcd's data on this node, where it keeps some.",
+      'Age of the newest etcd snapshot on this node, if it keeps snapshots.',
       number(consensus?.snapshot?.ageSeconds),
     ),
     gauge(
       'clusteros_snapshot_failed',
-      'The last snapshot could not be taken.',
+      'The last snapshot failed.',
       bit(consensus?.snapshot && consensus.snapshot.failed !== undefined),
     ),
   ];

@@ -61,8 +61,8 @@ test('an own certificate needs its key in the same file', () => {
   const pem = currentCertificate(undefined, authority, subject, NOW);
   const [certificate = '', key = ''] = pem.split(/(?=-----BEGIN PRIVATE)/);
   assert.deepEqual(judgeOwn(pem), { until: new Date('2028-01-20T12:00:00Z') });
-  assert.deepEqual(judgeOwn(key), { reason: 'it has no certificate in PEM' });
-  assert.match(JSON.stringify(judgeOwn(certificate)), /no private key/);
+  assert.deepEqual(judgeOwn(key), { reason: 'it contains no PEM certificate' });
+  assert.match(JSON.stringify(judgeOwn(certificate)), /no unencrypted PEM private key/);
   const other = currentCertificate(undefined, authority, subject, NOW).split(/(?=-----BEGIN PRIVATE)/)[1];
-  assert.match(JSON.stringify(judgeOwn(certificate + other)), /do not belong together/);
+  assert.match(JSON.stringify(judgeOwn(certificate + other)), /does not match/);
 });

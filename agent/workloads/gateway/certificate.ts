@@ -44,14 +44,14 @@ export function judgeOwn(pem: string): { readonly until: Date } | { readonly rea
   try {
     certificate = new X509Certificate(pem);
   } catch {
-    return { reason: 'it has no certificate in PEM' };
+    return { reason: 'it contains no PEM certificate' };
   }
   try {
     if (!certificate.checkPrivateKey(createPrivateKey(pem))) {
-      return { reason: 'its first certificate and its private key do not belong together' };
+      return { reason: 'the private key does not match the first certificate' };
     }
   } catch {
-    return { reason: 'it has no private key in PEM without a password' };
+    return { reason: 'it contains no unencrypted PEM private key' };
   }
   return { until: certificate.validToDate };
 }

@@ -12,7 +12,7 @@ test('the address of the cluster must be one that a machine of the LAN can have'
   const links = lanLinks([ETH0], 'wg0', SHARED.address);
   assert.equal(linkFor(SHARED.address, links), 'eth0');
   assert.throws(() => linkFor(OWN.address, links), /belongs to this node/);
-  assert.throws(() => linkFor('192.168.2.50', links), /in no network/);
+  assert.throws(() => linkFor('192.168.2.50', links), /outside the networks/);
   for (const edge of ['192.168.1.0', '192.168.1.255'])
     assert.throws(() => linkFor(edge, links), /first or last/);
   for (const address of ['192.168.1.50/24', 'fe80::1%eth0', 'lab', '1.2.3.4 dev lo'])
@@ -29,5 +29,5 @@ test('an IPv6 address is known in any spelling, also beside a lease of DHCPv6', 
   const links = lanLinks([{ ...ETH0, addresses }], 'wg0', 'FD00:0::0050');
   assert.equal(linkFor('FD00:0::0050', links), 'eth0');
   assert.throws(() => linkFor('fd00:0::7', links), /belongs to this node/);
-  assert.throws(() => linkFor('fd01::50', links), /in no network/);
+  assert.throws(() => linkFor('fd01::50', links), /outside the networks/);
 });

@@ -74,7 +74,7 @@ export function linkFor(address: string, links: readonly Pick<Link, 'name' | 'ad
       throw unusable(address, 'it is the first or last address of its network');
     return name;
   }
-  throw unusable(address, 'it is in no network of this node');
+  throw unusable(address, 'it is outside the networks of this node');
 }
 
 function exposeIn({ view }: RoleContext) {
@@ -96,7 +96,7 @@ async function requireUnused({ address, link }: Place, signal: AbortSignal): Pro
     owner = /lladdr (\S+)/.exec((await ip('neighbour', 'show', 'to', address, 'dev', link)).stdout)?.[1];
     if (owner === undefined) return;
   }
-  throw unusable(address, `the machine ${owner} has it`);
+  throw unusable(address, `it is in use by ${owner}`);
 }
 
 async function followLease({ address, link }: Place, leaseFile: string, signal: AbortSignal): Promise<void> {
@@ -126,6 +126,6 @@ function unusable(address: string, reason: string): AgentError {
   return new AgentError({
     code: 'gateway.address',
     exit: 'usage',
-    message: `cannot use ${address}: ${reason}; set expose.address to a free address of the LAN`,
+    message: `cannot use ${address}: ${reason}; set expose.address to an unused LAN address`,
   });
 }

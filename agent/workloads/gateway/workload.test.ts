@@ -64,9 +64,9 @@ test('a damaged certificate of an operator is refused before HAProxy is stopped 
   const certificate = `${makeSandbox(t).folder}/lan.pem`;
   const context = contextOf(t, { page: 8443, certificate });
   const refused = async () => JSON.stringify(await createGateway().units(context));
-  assert.match(await refused(), /there is no such file/);
+  assert.match(await refused(), /file not found/);
   writeFileSync(certificate, 'half a file');
-  assert.match(await refused(), /it has no certificate in PEM/);
+  assert.match(await refused(), /it contains no PEM certificate/);
 });
 
 test('an operator hears of an expiring certificate two weeks before', () => {

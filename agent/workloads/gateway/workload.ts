@@ -43,7 +43,10 @@ export function createGateway(): NodeWorkload {
       if (doors.length === 0) return nothingToDo(context);
       const own = lanAddressesOf(context);
       if (own.length === 0) {
-        return { reason: 'this node has no address on a LAN', endedBy: 'an address: ip address' };
+        return {
+          reason: 'this node has no LAN address',
+          endedBy: 'connect this node to the LAN; check ip address',
+        };
       }
       const { address: shared } = context.settings.expose;
       const addresses = shared === undefined || own.includes(shared) ? own : [...own, shared];
@@ -69,7 +72,7 @@ export function createGateway(): NodeWorkload {
       if ((await tcp.refusal(address, door.port, CONNECT_MS)) === undefined) return true;
       return {
         reason: `HAProxy does not accept connections on ${withPort(address, door.port)}`,
-        endedBy: 'retried automatically; journalctl -u clusteros-node-gateway',
+        endedBy: 'see journalctl -u clusteros-node-gateway; the agent retries automatically',
       };
     },
     async tend({ settings: { expose } }) {
@@ -108,9 +111,9 @@ function nothingToDo({ settings }: NodeContext) {
   return {
     isElsewhere: true,
     reason: isExposed
-      ? 'Kubernetes itself answers on the port of this node'
+      ? 'Kubernetes already listens on the exposed port of this node'
       : 'nothing is exposed to the LAN',
-    endedBy: 'the setting expose',
+    endedBy: 'no action needed; to run it here, change the setting expose',
   } as const;
 }
 
@@ -125,13 +128,13 @@ async function certificateFor(
     const read = await readOwn(own);
     return 'until' in read
       ? read.pem
-      : { reason: `${own} is no certificate: ${read.reason}`, endedBy: OWN_FIX };
+      : { reason: `cannot use the certificate ${own}: ${read.reason}`, endedBy: OWN_FIX };
   }
   const key = context.clusterKey();
   if (key === undefined) {
     return {
       reason: 'this node has no cluster key yet',
-      endedBy: 'node-agent status says how it gets one',
+      endedBy: 'run node-agent status to see how to provide the key',
     };
   }
   const domain = lanDomain(settings);
@@ -141,14 +144,14 @@ async function certificateFor(
   return currentCertificate(found?.bytes.toString('latin1'), lanAuthority(key), subject, clock.wallClock());
 }
 
-const OWN_FIX = 'a PEM file with the certificate, its chain and its key; or no setting expose.certificate';
+const OWN_FIX = 'provide a PEM file with the certificate, its chain and its key, or unset expose.certificate';
 
 async function readOwn(
   file: string,
 ): Promise<{ readonly pem: string; readonly until: Date } | { readonly reason: string }> {
   try {
     const found = await files.readLimited(file, PEM_BYTES);
-    if (found === undefined) return { reason: 'there is no such file' };
+    if (found === undefined) return { reason: 'file not found' };
     const pem = found.bytes.toString('latin1');
     return { pem, ...judgeOwn(pem) };
   } catch (error) {
@@ -166,7 +169,7 @@ export function expiry(file: string, until: Date, now: Date): readonly FoundCond
       code: 'gateway.certificate',
       state: 'misconfigured',
       summary: `the certificate ${file} ${verb} on ${until.toISOString().slice(0, 10)}`,
-      endedBy: 'put a new one in its place',
+      endedBy: 'replace the file with a renewed certificate',
     },
   ];
 }
@@ -177,7 +180,7 @@ async function refusalOf(config: string): Promise<Obstacle | undefined> {
   if (code === 0) return undefined;
   const why = stderr.split('\n').find((line) => line.includes('[ALERT]')) ?? `exit code ${code}`;
   return {
-    reason: `HAProxy refuses its configuration: ${why.slice(0, 300)}`,
-    endedBy: `another setting expose; haproxy -c -f ${config} says more`,
+    reason: `HAProxy rejected its configuration: ${why.slice(0, 300)}`,
+    endedBy: `correct the setting expose; for details, run haproxy -c -f ${config}`,
   };
 }

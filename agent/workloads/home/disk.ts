@@ -18,20 +18,20 @@ const FULL: FoundCondition = {
   code: 'home.full',
   state: 'waiting',
   summary: 'the home directories are full: nobody can save files',
-  endedBy: `remove files (du -sh ${SHARED_HOMES}/*), or use a larger disk: node-agent home move NODE`,
+  endedBy: `remove files (du -sh ${SHARED_HOMES}/*), or move to a larger disk: node-agent home move NODE`,
 };
 const NO_QUOTA: FoundCondition = {
   code: 'home.no-quota',
   state: 'misconfigured',
-  summary: 'the file system of the home directories has no quotas: accounts have no limit',
-  endedBy: 'ext4 with the feature quota, or no setting workloads.home.quota',
+  summary: 'quotas are not enforced: the file system of the home directories does not support them',
+  endedBy: 'use ext4 with the quota feature, or unset workloads.home.quota',
 };
 const NO_SNAPSHOT: FoundCondition = {
   code: 'home.no-snapshot',
   state: 'failed',
-  summary: 'the snapshot of the home directories failed',
+  summary: 'cannot take a snapshot of the home directories',
   endedBy:
-    'retried each minute; it needs the package btrfs-progs; see journalctl -u clusteros-node-home-store',
+    'check that btrfs-progs is installed, and see journalctl -u clusteros-node-home-store; the snapshot is retried every minute',
 };
 
 /** Pure. */
@@ -49,5 +49,5 @@ export function backupHint(report: string, now: Date): string | undefined {
   const { backupSeconds = Number.POSITIVE_INFINITY } = parseValue(reportSchema, report) ?? {};
   const days = Math.floor((now.getTime() / 1000 - backupSeconds) / DAY_SECONDS);
   if (days < BACKUP_DAYS) return undefined;
-  return `no backup for ${days} days; copy ${SHARED_HOMES} from this node, then: touch ${SHARED_HOMES}/${BACKUP_MARK}`;
+  return `no backup for ${days} days; copy ${SHARED_HOMES} from this node, then run touch ${SHARED_HOMES}/${BACKUP_MARK}`;
 }

@@ -24,10 +24,13 @@ test('one node serves the home directories, and the others mount them from its a
 });
 
 test('a node waits while the server is unknown, or one of several', () => {
-  assert.match(String(Object.values(plan('n9'))), /no node is n9/);
-  assert.match(String(Object.values(plan('n3'))), /n3 has no address/);
+  assert.match(String(Object.values(plan('n9'))), /no node matches n9/);
+  assert.match(String(Object.values(plan('n3'))), /n3 has no mesh address/);
   const more = NODES.map((node) => ({ ...node, labels: { disk: 'hdd' } }));
-  assert.match(String(Object.values(plan('disk=hdd', 'a', more))), /several nodes are disk=hdd: n1, n2, n3/);
+  assert.match(
+    String(Object.values(plan('disk=hdd', 'a', more))),
+    /several nodes match disk=hdd: n1, n2, n3/,
+  );
   assert.equal(plan('').act, 'none');
 });
 

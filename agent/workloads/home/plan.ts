@@ -28,10 +28,10 @@ export interface KnownNode {
  */
 export const OF_NODES = 'vers=4.2,proto=tcp,hard,timeo=100,retrans=2,softreval,nosuid,nodev,noatime';
 
-const SETTING = 'the setting workloads.home.server';
+const SETTING = 'workloads.home.server';
 const GONE: Obstacle = {
-  reason: 'the server of the home directories is no longer in the cluster',
-  endedBy: 'its return, or: node-agent home move NODE --no-copy',
+  reason: 'the file server is no longer in the cluster',
+  endedBy: 'bring the file server back, or run node-agent home move NODE --no-copy',
 };
 
 /** Pure. */
@@ -43,7 +43,11 @@ export function planHome(
 ): HomePlan {
   if (mount.source !== '') return { act: 'mount', mount };
   if (server === '') {
-    return { act: 'none', reason: 'each node has its own home directories', endedBy: SETTING };
+    return {
+      act: 'none',
+      reason: 'each node has its own home directories',
+      endedBy: `no action needed; to share them, set ${SETTING}`,
+    };
   }
   const one = findServer(server, record, nodes);
   if ('reason' in one) return { act: 'wait', ...one };
@@ -51,8 +55,8 @@ export function planHome(
   if (one.address === undefined) {
     return {
       act: 'wait',
-      reason: `${one.name ?? one.id} has no address in the mesh yet`,
-      endedBy: 'its agent: node-agent members',
+      reason: `${one.name ?? one.id} has no mesh address yet`,
+      endedBy: 'check that its agent is running: node-agent members',
     };
   }
   return {
@@ -74,13 +78,14 @@ export function findServer(
     server.includes('=') ? unmet(server, labels) === undefined : name === server,
   );
   const [one] = meant;
-  if (one === undefined) return { reason: `no node is ${server}`, endedBy: SETTING };
+  if (one === undefined)
+    return { reason: `no node matches ${server}`, endedBy: `start that node, or correct ${SETTING}` };
   // Whoever of them began to serve would hide what the other has.
   if (meant.length > 1) {
     const names = meant.map(({ id, name = id }) => name).join(', ');
     return {
-      reason: `several nodes are ${server}: ${names}`,
-      endedBy: `the name of one of them as ${SETTING}`,
+      reason: `several nodes match ${server}: ${names}`,
+      endedBy: `set ${SETTING} to the name of one of them`,
     };
   }
   return one;

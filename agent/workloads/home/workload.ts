@@ -14,12 +14,12 @@ const NOTE_BYTES = 1_024;
 
 const NOT_MOUNTED: Obstacle = {
   reason: 'the home directories are not mounted yet',
-  endedBy: 'retried automatically; see journalctl -u home-shared.mount',
+  endedBy: 'wait; if this persists, see journalctl -u home-shared.mount',
 };
 const NEWER: HomePlan = {
   act: 'wait',
   reason: 'a newer agent has moved the home directories',
-  endedBy: 'install the image of the other nodes on this one',
+  endedBy: 'upgrade this node to the version of the other nodes',
 };
 
 /**
@@ -103,8 +103,8 @@ function silent(server: string, evidence: string): FoundCondition {
   return {
     code: 'home.silent',
     state: 'waiting',
-    summary: `the server of the home directories, ${server}, does not answer`,
-    evidence: `${evidence}; jobs that use them wait, and new logins have temporary ones`,
-    endedBy: `${server}, when it is back: nothing has to be started again`,
+    summary: `the file server ${server} does not answer`,
+    evidence: `${evidence}; jobs that use home directories wait, and new logins get a temporary one`,
+    endedBy: `bring ${server} back; jobs then continue automatically`,
   };
 }

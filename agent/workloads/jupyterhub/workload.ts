@@ -31,7 +31,7 @@ export function createJupyterhub(): Role {
         port: HUB_PORT,
         protocol: 'tcp',
         audience: 'mesh',
-        summary: 'API of JupyterHub, for notebooks',
+        summary: 'JupyterHub API, for notebooks',
         forPods: true,
       },
     ],
@@ -69,7 +69,7 @@ export function createJupyterhub(): Role {
         const [mayStart, lack] = hasJobs ? [hasQueue, NO_QUEUE] : [hasPods, NO_IMAGE];
         found = mayStart === false ? [lack] : [];
         await context.report({
-          summary: mayStart ? 'takes logins' : `waits for ${hasJobs ? 'SLURM' : 'an image'}`,
+          summary: mayStart ? 'accepting logins' : `waiting for ${hasJobs ? 'SLURM' : 'an image'}`,
         });
         if (settings && hasPods) await keepAccess({ ...context, settings }, { kubeconfig });
         await clock.pause(LOOK_MS, signal);
@@ -79,7 +79,7 @@ export function createJupyterhub(): Role {
     async health({ address = '' }) {
       try {
         const status = await web.statusOf(`http://${address}:${JUPYTER.port}/hub/health`, ANSWER_MS);
-        return status === 200 || `JupyterHub answers ${status}`;
+        return status === 200 || `JupyterHub returned HTTP ${status}`;
       } catch (error) {
         return `JupyterHub does not answer: ${error instanceof Error ? error.message : String(error)}`;
       }
@@ -93,14 +93,14 @@ const NO_QUEUE: FoundCondition = {
   code: 'jupyterhub.no-slurm',
   state: 'waiting',
   summary: `notebooks cannot start: no node holds ${CONTROLLER}`,
-  endedBy: 'a node takes it: node-agent status says why not',
+  endedBy: 'run node-agent status to see why no node takes the role',
 };
 
 const NO_IMAGE: FoundCondition = {
   code: 'jupyterhub.no-image',
   state: 'misconfigured',
-  summary: 'notebooks cannot start: without SLURM they are pods, and no container image is listed for them',
-  endedBy: `the setting workloads.${ROLE}.images`,
+  summary: 'notebooks cannot start: without SLURM they are pods, and no container image is configured',
+  endedBy: `set workloads.${ROLE}.images`,
 };
 
 function settingsOf({ view }: Pick<RoleContext, 'view'>) {

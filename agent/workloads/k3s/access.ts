@@ -105,7 +105,7 @@ function noAccess(): AgentError {
   return new AgentError({
     code: 'k3s.no-access',
     exit: 'notRunning',
-    message: 'this node has no access to Kubernetes now',
-    fix: 'node-agent status says what k3s-server or k3s-agent waits for',
+    message: 'this node cannot access Kubernetes',
+    fix: 'run node-agent status to see what k3s-server or k3s-agent is waiting for',
   });
 }

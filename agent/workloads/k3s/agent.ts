@@ -30,10 +30,10 @@ export function createK3sAgent(): NodeWorkload {
     // The kubelet starts once a server has accepted the node.
     ready: async (context) =>
       (await tcp.refusal('127.0.0.1', PORTS.kubeletHealth, ANSWER_MS)) === undefined ||
-      whyWaiting(context, 'agent', 'its kubelet does not run yet'),
+      whyWaiting(context, 'agent', 'the kubelet is not running yet'),
     ports: () => [
       { port: PORTS.kubelet, protocol: 'tcp', audience: 'mesh', summary: 'kubelet', forPods: true },
-      { port: PORTS.vxlan, protocol: 'udp', audience: 'mesh', summary: 'network of pods (VXLAN)' },
+      { port: PORTS.vxlan, protocol: 'udp', audience: 'mesh', summary: 'pod network (VXLAN)' },
     ],
     async units(context) {
       const { view, me, address, paths } = context;
@@ -42,15 +42,15 @@ export function createK3sAgent(): NodeWorkload {
       if (seats !== undefined && me in seats.servers) {
         return {
           isElsewhere: true,
-          reason: 'this node is a server, which runs pods too',
-          endedBy: `another node takes its place as ${SERVER}`,
+          reason: 'this node is a Kubernetes server, which also runs pods',
+          endedBy: `no action needed: ${SERVER} runs the pods`,
         };
       }
       own = seats?.begun ? await membershipOf(context, seats) : undefined;
       if (own === undefined) {
         return {
-          reason: 'no server of Kubernetes answers yet',
-          endedBy: `a server: node-agent status on the voters says what ${SERVER} waits for`,
+          reason: 'no Kubernetes server answers yet',
+          endedBy: `wait; if this persists, run node-agent status on a voter to see what ${SERVER} is waiting for`,
         };
       }
       const may = mayStart(context, 'agent');

@@ -46,6 +46,6 @@ test('the holder of the API adds servers, sets labels, and counts servers that h
     3,
     'alpha',
     { 'clusteros.io/disk': 'ssd' },
-    '1 of 2 nodes ready, 1 server; delta is not ready: its machine does not answer',
+    '1 of 2 nodes ready, 1 server; delta is not ready: the machine is unreachable',
   ]);
 });

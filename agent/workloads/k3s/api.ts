@@ -117,7 +117,7 @@ async function report(
   for (const { name, id = '', isReady } of nodes) {
     if (isReady) continue;
     if (alive.has(id)) strange.push(name);
-    notReady.set(name, alive.has(id) ? await kube.whyNotReady(name) : 'its machine does not answer');
+    notReady.set(name, alive.has(id) ? await kube.whyNotReady(name) : 'the machine is unreachable');
   }
   const pods = await kube.pods();
   await publish(summaryOf({ nodes, seated: serversIn(view), notReady, pods }));

@@ -73,7 +73,7 @@ export function podsIn(text: string): readonly KubePod[] {
 /** @throws AgentError `k3s.no-answer` for what is no table */
 export function rowsIn(text: string) {
   const { data } = tableSchema.safeParse(jsonOf(text));
-  if (data === undefined) throw noAnswer('its list cannot be read');
+  if (data === undefined) throw noAnswer('invalid list in the response');
   const [name, status] = ['Name', 'Status'].map((column) =>
     data.columnDefinitions.findIndex((each) => each.name === column),
   );
@@ -87,7 +87,7 @@ export function rowsIn(text: string) {
 /** Those that can run elsewhere: neither of a DaemonSet, nor from a file of the node. Pure. @throws AgentError `k3s.no-answer` */
 export function movablePods(text: string) {
   const { data } = podsSchema.safeParse(jsonOf(text));
-  if (data === undefined) throw noAnswer('its list of pods cannot be read');
+  if (data === undefined) throw noAnswer('invalid pod list in the response');
   return (data.items ?? [])
     .map(({ metadata }) => metadata)
     .filter(({ annotations }) => annotations['kubernetes.io/config.mirror'] === undefined)
@@ -119,9 +119,9 @@ export function noAnswer(evidence: string, cause?: unknown): AgentError {
   return new AgentError({
     code: 'k3s.no-answer',
     exit: 'notRunning',
-    message: 'the API of Kubernetes on this node does not answer',
+    message: 'the Kubernetes API on this node does not answer',
     evidence,
-    fix: 'journalctl -u clusteros-node-k3s-server',
+    fix: 'see journalctl -u clusteros-node-k3s-server',
     cause,
   });
 }

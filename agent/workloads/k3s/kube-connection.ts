@@ -39,7 +39,7 @@ export function connectionTo(
 
   async function read(name: string): Promise<string> {
     const found = await files.readLimited(path.join(data, FOLDERS[who], name), LIMIT);
-    if (found === undefined) throw noAnswer('it has not made its certificates yet');
+    if (found === undefined) throw noAnswer('k3s has not created its certificates yet');
     return found.bytes.toString('utf8');
   }
 
@@ -54,20 +54,20 @@ export function connectionTo(
 
   async function list(resource: string, form = AS_TABLE): Promise<string> {
     const { status, text } = await ask('GET', resource, form);
-    if (status !== 200) throw noAnswer(`status ${status}`);
+    if (status !== 200) throw noAnswer(`HTTP ${status}`);
     return text;
   }
 
   /** What is there already is fine. */
   async function create(resource: string, object: object): Promise<string> {
     const { status, text } = await ask('POST', resource, {}, object);
-    if (status >= 300 && status !== 409) throw noAnswer(`status ${status}`);
+    if (status >= 300 && status !== 409) throw noAnswer(`HTTP ${status}`);
     return text;
   }
 
   async function remove(resource: string): Promise<void> {
     const { status } = await ask('DELETE', resource);
-    if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
+    if (status >= 300 && status !== 404) throw noAnswer(`HTTP ${status}`);
   }
 
   return { ask, read, list, create, remove };

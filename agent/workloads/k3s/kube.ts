@@ -81,14 +81,14 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
 
   async function change(name: string, patch: object): Promise<void> {
     const { status } = await ask('PATCH', `/api/v1/nodes/${encodeURIComponent(name)}`, AS_PATCH, patch);
-    if (status >= 300 && status !== 404) throw noAnswer(`status ${status}`);
+    if (status >= 300 && status !== 404) throw noAnswer(`HTTP ${status}`);
   }
 
   return {
     async ready() {
       try {
         const { status, text } = await ask('GET', '/readyz');
-        return status === 200 || `its API is not ready: ${firstFault(text)}`;
+        return status === 200 || `the API is not ready: ${firstFault(text)}`;
       } catch (error) {
         return error instanceof AgentError ? (error.evidence ?? error.message) : String(error);
       }
@@ -97,7 +97,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
     async whyNotReady(name) {
       const { text } = await ask('GET', `/api/v1/nodes/${encodeURIComponent(name)}`);
       const conditions = nodeSchema.safeParse(jsonOf(text)).data?.status.conditions ?? [];
-      return conditions.find(({ type }) => type === 'Ready')?.message || 'it does not say why';
+      return conditions.find(({ type }) => type === 'Ready')?.message || 'no reason given';
     },
     async pods(namespace) {
       const where = namespace === undefined ? '' : `namespaces/${namespace}/`;
@@ -154,7 +154,7 @@ export function createKube(data: string, api = `https://127.0.0.1:${PORTS.api}`)
         spec: { expirationSeconds },
       });
       const { data } = grantSchema.safeParse(jsonOf(made));
-      if (data === undefined) throw noAnswer('its answer has no token');
+      if (data === undefined) throw noAnswer('no token in the response');
       return { ca: await read('server-ca.crt'), token: data.status.token };
     },
   };

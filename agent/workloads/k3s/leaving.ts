@@ -86,6 +86,7 @@ function moving(pods: readonly string[]): FoundCondition {
     state: 'waiting',
     summary: 'waiting for pods to move to other nodes before this node leaves',
     evidence: pods.slice(0, 10).join(', '),
-    endedBy: 'two minutes at most; kubectl get poddisruptionbudgets --all-namespaces shows what holds them',
+    endedBy:
+      'wait up to two minutes; to see what blocks them, run kubectl get poddisruptionbudgets --all-namespaces',
   };
 }

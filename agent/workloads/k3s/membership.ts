@@ -104,12 +104,12 @@ export function mayStart(
   if ((view.get('registry')?.names[own] ?? me) !== me) {
     return {
       reason: `another node has the name ${own}`,
-      endedBy: 'node-agent status says how this one gets it',
+      endedBy: 'run node-agent status to see how to resolve the name conflict',
     };
   }
   const other = view.get('workloads')?.find(({ name }) => name === OTHER[kind]);
   if (other?.state === 'unwanted') return true;
-  return { reason: `${OTHER[kind]} is being stopped on this node`, endedBy: 'a few seconds' };
+  return { reason: `${OTHER[kind]} is being stopped on this node`, endedBy: 'no action needed' };
 }
 
 /** As it is on the disk; undefined for a node that was in no Kubernetes. */

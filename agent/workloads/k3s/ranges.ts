@@ -3,11 +3,11 @@ import type { Settings } from '../../base/config/settings.ts';
 import { files } from '../../base/host.ts';
 import { K3S, RANGES } from './config.ts';
 
-const fix = "use another network or a narrower route, or do without k3s: Kubernetes' ranges are fixed";
+const fix = 'use another network or a narrower route, or disable k3s: the Kubernetes ranges are fixed';
 
 export const K3S_RANGES: readonly OwnRange[] = [
-  { range: RANGES.services, name: "the range of Kubernetes' services", fix },
-  { range: RANGES.pods, name: "the range of Kubernetes' pods", fix },
+  { range: RANGES.services, name: 'the Kubernetes service range', fix },
+  { range: RANGES.pods, name: 'the Kubernetes pod range', fix },
 ];
 
 /** None on a node that does not run k3s. */

@@ -28,14 +28,14 @@ const BEGINS_MS = 10 * 60_000;
 /** Of a server that was ready, only every third pass asks again: the answer runs dozens of checks. An exit shows at once. */
 const READY_MS = 8_000;
 
-const BEGINS: Obstacle = { reason: 'no node has begun a Kubernetes yet', endedBy: 'a few seconds' };
+const BEGINS: Obstacle = { reason: 'no node has bootstrapped Kubernetes yet', endedBy: 'no action needed' };
 const NEWER: Obstacle = {
-  reason: 'the record of the servers of Kubernetes was written for a newer Cluster-OS',
-  endedBy: 'install the image of the other nodes on this one',
+  reason: 'the list of Kubernetes servers was written by a newer Cluster-OS',
+  endedBy: 'upgrade this node to the version of the other nodes',
 };
 const NO_SERVER: Obstacle = {
-  reason: 'no other server of Kubernetes answers',
-  endedBy: `one of them answers: node-agent status there says what its ${SERVER} waits for`,
+  reason: 'no other Kubernetes server answers',
+  endedBy: `run node-agent status on another server to see what its ${SERVER} is waiting for`,
 };
 
 /**
@@ -69,12 +69,12 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
       return pods.prepare(context, signal);
     },
     ports: () => [
-      { port: PORTS.api, protocol: 'tcp', audience: 'mesh', summary: 'API of Kubernetes', forPods: true },
+      { port: PORTS.api, protocol: 'tcp', audience: 'mesh', summary: 'Kubernetes API', forPods: true },
       {
         port: PORTS.etcd,
         protocol: 'tcp',
         audience: 'mesh',
-        summary: 'etcd of Kubernetes',
+        summary: 'Kubernetes etcd',
         systemOnly: true,
       },
     ],
@@ -91,7 +91,7 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
         if (isAbandoned(seats, view)) return begin(context, revision);
         const count = Object.keys(seats.servers).length;
         const who = count === 1 ? 'another node is the server' : `${count} other nodes are the servers`;
-        return { isElsewhere: true, reason: who, endedBy: 'one of them is lost permanently' };
+        return { isElsewhere: true, reason: who, endedBy: 'no action needed' };
       }
       const may = mayStart(context, 'server');
       if (may !== true) return may;

@@ -1,3 +1,4 @@
+import { count } from '../../base/plural.ts';
 import { WORDS_LIMIT } from '../../base/records/records.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
 import type { RoleReport } from '../../cluster/registry/registry.ts';
@@ -27,11 +28,11 @@ export function summaryOf({ nodes, seated, notReady, pods }: Work): Omit<RoleRep
   const down = wanted.filter(isDown);
   const counts = new Map<string, number>();
   for (const { status } of down) counts.set(status, (counts.get(status) ?? 0) + 1);
-  const states = [...counts].map(([status, count]) => `${count} ${status}`);
+  const states = [...counts].map(([status, n]) => `${n} ${status}`);
   const named = [...notReady].slice(0, MOST_NAMED);
   const parts = [
-    `${ready} of ${nodes.length} nodes ready, ${servers} server${servers === 1 ? '' : 's'}`,
-    ...(serversReady === servers ? [] : [`their etcd has ${serversReady} of ${servers} members`]),
+    `${ready} of ${count(nodes.length, 'node')} ready, ${count(servers, 'server')}`,
+    ...(serversReady === servers ? [] : [`${serversReady} of ${count(servers, 'etcd member')} ready`]),
     ...named.map(([name, reason]) => `${name} is not ready: ${reason.slice(0, REASON_LENGTH)}`),
     ...(down.length === 0 ? [] : [`pods not running: ${states.join(', ')}`]),
   ];
@@ -61,18 +62,18 @@ export function troubleWith(
     found.push({
       code: 'k3s.node-not-ready',
       state: 'waiting',
-      summary: `Kubernetes starts no pods on ${nodes.map(([name]) => name).join(', ')}`,
+      summary: `Kubernetes cannot start pods on ${nodes.map(([name]) => name).join(', ')}`,
       evidence: nodes.map(([name, reason]) => `${name}: ${reason}`).join('\n'),
-      endedBy: `what the log names; on ${node[0]}: journalctl -u 'clusteros-node-k3s-*'`,
+      endedBy: `see journalctl -u 'clusteros-node-k3s-*' on ${node[0]}`,
     });
   }
   if (pod !== undefined) {
     found.push({
       code: 'k3s.system-pods',
       state: 'waiting',
-      summary: 'pods that Kubernetes itself needs do not run',
+      summary: 'Kubernetes system pods are not running',
       evidence: pods.map(({ name, status }) => `${name}: ${status}`).join('\n'),
-      endedBy: `what this shows: kubectl -n kube-system describe pod ${pod.name}`,
+      endedBy: `see kubectl -n kube-system describe pod ${pod.name}`,
     });
   }
   return found;

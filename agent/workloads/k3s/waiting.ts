@@ -6,8 +6,11 @@ const WAITS =
 const LONGEST = 300;
 
 const ENDINGS = [
-  [/unhealthy cluster/, 'the dead server returns, or is replaced: node-agent evict does that at once'],
-  [/password rejected|duplicate/i, 'on another node: kubectl delete node with the name of this one'],
+  [/unhealthy cluster/, 'bring the dead server back, or run node-agent evict to replace it now'],
+  [
+    /password rejected|duplicate/i,
+    'run kubectl delete node NAME on another node, with the name of this node',
+  ],
 ] as const;
 
 /** Why k3s runs on this node and does not serve. @param seen from outside, for a k3s that does not say it */
@@ -17,7 +20,7 @@ export async function whyWaiting(
   seen: string,
 ): Promise<Obstacle> {
   const said = (await lastLines(`node-k3s-${kind}`)).flatMap((line) => WAITS.exec(line)?.[1] ?? []).at(-1);
-  const [, endedBy = `usually a minute; else see journalctl -u clusteros-node-k3s-${kind}`] =
+  const [, endedBy = `wait a minute; if this persists, see journalctl -u clusteros-node-k3s-${kind}`] =
     ENDINGS.find(([pattern]) => pattern.test(said ?? '')) ?? [];
   return { reason: `Kubernetes is starting here: ${said?.slice(0, LONGEST) ?? seen}`, endedBy };
 }

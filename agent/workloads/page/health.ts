@@ -8,7 +8,7 @@ const LONGEST_MS = stepOf('slowest').answerMs;
 export async function askPage(address: string, port: number): Promise<true | string> {
   try {
     const status = await web.statusOf(`http://${address}:${port}/healthz`, LONGEST_MS);
-    return status === 200 ? true : `the page answers ${status}`;
+    return status === 200 ? true : `the page returned HTTP ${status}`;
   } catch (error) {
     return `the page does not answer: ${error instanceof Error ? error.message : String(error)}`;
   }

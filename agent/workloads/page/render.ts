@@ -26,7 +26,7 @@ ${section(
     ({ summary, endedBy, since }) =>
       `<tr><td>${html(summary)}</td><td>${html(endedBy)}</td><td>${html(since)}</td></tr>`,
   ),
-  ['what', 'ended by', 'since'],
+  ['condition', 'fix', 'since'],
 )}
 ${section(
   'Members',

@@ -86,9 +86,9 @@ export function createAnswer(socket: string): (path: string) => Promise<Page> {
 async function makePage(socket: string, { ask, make }: Source): Promise<Page> {
   try {
     const { status, body } = await unixSocket.askJson(socket, { path: ask }, ASK_MS);
-    return status === 200 ? make(body) : web.plain(503, 'the agent of this node has just started\n');
+    return status === 200 ? make(body) : web.plain(503, 'the agent on this node is starting\n');
   } catch {
-    return web.plain(503, 'the agent of this node does not answer\n');
+    return web.plain(503, 'the agent on this node does not answer\n');
   }
 }
 
@@ -99,7 +99,7 @@ function targetsPage(body: unknown): Page {
 
 function statusPage(body: unknown): Page {
   const document = pageDocument.safeParse(body);
-  if (!document.success) return web.plain(502, 'the agent sent an answer that this page cannot read\n');
+  if (!document.success) return web.plain(502, 'invalid response from the agent\n');
   return {
     status: 200,
     type: 'text/html; charset=utf-8',

@@ -47,7 +47,7 @@ test('a node that lost a card takes jobs again when it returns or an operator re
   assert.equal(isWholeAgain(lost, true), false);
   const [condition] = troubleWith('node1', lost);
   assert.equal(condition?.evidence, 'gres/gpu count reported lower than configured (1 < 2)');
-  assert.match(condition?.endedBy ?? '', /to continue without it: sudo node-agent slurm resume node1/);
+  assert.match(condition?.endedBy ?? '', /to continue without them, run sudo node-agent slurm resume node1/);
   assert.equal(isWholeAgain(stateOf(shown('IDLE+DRAIN+DYNAMIC_NORM')), true), true);
 });
 

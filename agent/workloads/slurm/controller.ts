@@ -67,7 +67,7 @@ export function createSlurmController(): Role {
     const jobs = await ask('squeue', '--all', '--noheader', '--format=%T');
     if (seen === undefined || jobs === undefined) return;
     const nodes = nodesIn(seen);
-    const version = /^SLURM_VERSION\s*=\s*(\S+)/m.exec(shown ?? '')?.[1] ?? 'of an unknown version';
+    const version = /^SLURM_VERSION\s*=\s*(\S+)/m.exec(shown ?? '')?.[1] ?? '(unknown version)';
     await context.report(summaryOf(nodes, jobs, version));
     await configuration.followLabels(
       context,
@@ -174,8 +174,8 @@ async function untilMungeAnswers(signal: AbortSignal): Promise<void> {
   throw new AgentError({
     code: 'slurm.no-munge',
     exit: 'internal',
-    message: 'munge does not run on this node, and slurmctld needs it',
-    fix: 'journalctl -u clusteros-node-munge',
+    message: 'cannot start slurmctld: munge is not running on this node',
+    fix: 'see journalctl -u clusteros-node-munge',
   });
 }
 

@@ -43,8 +43,8 @@ export function troubleWith(name: string, { flags, reason }: NodeState): readonl
   const state = ['DOWN', 'DRAIN', 'INVALID_REG'].find((flag) => flags.includes(flag));
   if (state === undefined || (reason?.startsWith(SHUTS_DOWN) && !flags.includes('INVALID_REG'))) return [];
   const mend = flags.includes('INVALID_REG')
-    ? 'restore what is missing; or, to continue without it'
-    : 'repair what the reason names, then';
+    ? 'restore the missing resources; to continue without them,'
+    : 'correct the cause, then';
   return [
     {
       code: `slurm.node-${state === 'DOWN' ? 'down' : 'drained'}`,
@@ -52,8 +52,8 @@ export function troubleWith(name: string, { flags, reason }: NodeState): readonl
       summary: `SLURM starts no jobs on this node: it is ${state === 'DOWN' ? 'down' : 'drained'}`,
       evidence: reason,
       endedBy: isFullDisk(reason ?? '')
-        ? 'free some space on this disk: the node then takes jobs again'
-        : `${mend}: sudo node-agent slurm resume ${name}`,
+        ? 'free some space on this disk; the node then resumes automatically'
+        : `${mend} run sudo node-agent slurm resume ${name}`,
     },
   ];
 }

@@ -34,9 +34,9 @@ const SLURMD_MS = 2_000;
 
 const NODE_PORTS: readonly Port[] = [
   { port: PORTS.node, protocol: 'tcp', audience: 'mesh', summary: 'jobs (slurmd)' },
-  { port: PORTS.srun, protocol: 'tcp', audience: 'mesh', summary: 'output of jobs (srun)' },
+  { port: PORTS.srun, protocol: 'tcp', audience: 'mesh', summary: 'job output (srun)' },
   // Programs of MPI listen where the kernel lets them: ip_local_port_range in ip(7).
-  { port: PORTS.jobs, protocol: 'tcp', audience: 'mesh', summary: 'processes of jobs' },
+  { port: PORTS.jobs, protocol: 'tcp', audience: 'mesh', summary: 'job processes' },
 ];
 
 /**
@@ -143,26 +143,32 @@ export function createSlurmNode(
 /** What slurmd waits for. Pure. */
 function obstacleOf(context: NodeContext): Obstacle | undefined {
   if (context.view.get('workloads')?.find((it) => it.name === 'munge')?.state !== 'running') {
-    return { reason: 'munge does not run yet', endedBy: 'node-agent status says what munge waits for' };
+    return {
+      reason: 'munge is not running yet',
+      endedBy: 'run node-agent status to see what munge is waiting for',
+    };
   }
   if (context.view.get('registry')?.accounts !== undefined && context.view.get('userdb') === undefined) {
-    return { reason: 'this node has not written the accounts yet', endedBy: 'a few seconds' };
+    return { reason: 'this node has not written the accounts yet', endedBy: 'no action needed' };
   }
   // Jobs begin in their home directories.
   const home = context.view.get('workloads')?.find((it) => it.name === 'home');
   if (sharesHomes(context.settings.workloads.home) && home !== undefined && home.state !== 'running') {
-    return { reason: 'the shared home directories are not here yet', endedBy: 'what home waits for' };
+    return {
+      reason: 'the shared home directories are not mounted yet',
+      endedBy: 'run node-agent status to see what home is waiting for',
+    };
   }
   const holder = holderOf(context);
   if (ownCardOf(context.view) === undefined || holder === undefined) {
     return {
       reason: `no node holds ${CONTROLLER}`,
-      endedBy: 'a node takes it: node-agent status says why not',
+      endedBy: 'wait; if this persists, run node-agent status to see why no node takes the role',
     };
   }
   // slurmd asks once, and then rests for ten seconds.
   if (context.view.get('registry')?.reports?.[CONTROLLER]?.fence !== holder.fence) {
-    return { reason: `${CONTROLLER} is still starting`, endedBy: 'a few seconds' };
+    return { reason: `${CONTROLLER} is still starting`, endedBy: 'no action needed' };
   }
   return undefined;
 }

@@ -16,7 +16,7 @@ test('the summary counts jobs and nodes by state, and its numbers include states
   );
   assert.equal(
     summary,
-    '1 jobs running, 2 pending; nodes: 2 idle, 1 down; SLURM 24.11.5; node3 is down since 2026-12-24T10:00:00: Not responding',
+    '1 job running, 2 pending; nodes: 2 idle, 1 down; SLURM 24.11.5; node3 is down since 2026-12-24T10:00:00: Not responding',
   );
   assert.deepEqual([numbers.nodes_idle, numbers.nodes_down, numbers.nodes_drained], [2, 1, 0]);
 });

@@ -1,3 +1,4 @@
+import { count } from '../../base/plural.ts';
 import { WORDS_LIMIT } from '../../base/records/records.ts';
 import type { RoleReport } from '../../cluster/registry/registry.ts';
 
@@ -38,16 +39,16 @@ export function summaryOf(
   const states = jobs.split('\n').filter(Boolean);
   const running = states.filter((state) => state === 'RUNNING').length;
   const pending = states.filter((state) => state === 'PENDING').length;
-  const seen = [...counts].filter(([, count]) => count > 0).map(([state, count]) => `${count} ${state}`);
+  const seen = [...counts].filter(([, n]) => n > 0).map(([state, n]) => `${n} ${state}`);
   const troubled = nodes.flatMap(({ name, state, trouble }) =>
     trouble ? `${name} is ${state} since ${trouble.since}: ${trouble.reason.slice(0, REASON_LENGTH)}` : [],
   );
   const parts = [
-    `${running} jobs running, ${pending} pending`,
+    `${count(running, 'job')} running, ${pending} pending`,
     `nodes: ${seen.join(', ') || 'none yet'}`,
     `SLURM ${version}`,
     ...troubled.slice(0, MOST_NAMED),
-    ...(troubled.length > MOST_NAMED ? ['more: sinfo -R'] : []),
+    ...(troubled.length > MOST_NAMED ? ['see sinfo -R for more'] : []),
   ];
   return {
     summary: parts.join('; ').slice(0, WORDS_LIMIT),

@@ -23,5 +23,5 @@ test('an archive has a name that k3s unpacks and that stays in its folder', () =
 
 test('a list of images that is written for a newer Cluster-OS is refused, not replaced', () => {
   assert.deepEqual(readArchives(undefined), {});
-  assert.throws(() => readArchives('{"images":[]}'), /written for a newer Cluster-OS/);
+  assert.throws(() => readArchives('{"images":[]}'), /written by a newer Cluster-OS/);
 });

@@ -34,8 +34,8 @@ export function readArchives(value: string | undefined): Archives {
   throw new AgentError({
     code: 'image.newer',
     exit: 'refused',
-    message: 'the list of images was written for a newer Cluster-OS',
-    fix: 'run this on a node with the newer image',
+    message: 'the image list was written by a newer Cluster-OS',
+    fix: 'run this on a node with the newer version',
   });
 }
 

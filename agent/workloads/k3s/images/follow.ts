@@ -32,7 +32,7 @@ export function followImages(
     const nodes = { cards: view.get('cards') ?? [], gossip: view.get('gossip') };
     const me = ownCardOf(view)?.id;
     const others = (nodes.gossip?.members ?? []).filter(({ id, status }) => status === 'alive' && id !== me);
-    let reason = 'no node that answers has it';
+    let reason = 'no reachable node has the archive';
     for (const { id } of others) {
       try {
         if (await fetchArchive(channel, nodes, id, archive, folder, signal)) return undefined;
@@ -76,8 +76,8 @@ function lacking(name: string, reason: string): FoundCondition {
   return {
     code: 'k3s.images-missing',
     state: 'waiting',
-    summary: `this node lacks the container images of ${name}`,
+    summary: `the image archive ${name} is missing on this node`,
     evidence: reason,
-    endedBy: `a node that has the archive, or load it again: node-agent image load ${name}`,
+    endedBy: `start a node that has the archive, or run node-agent image load ${name}`,
   };
 }

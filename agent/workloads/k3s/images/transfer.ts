@@ -64,7 +64,7 @@ export async function* verified(
   throw new AgentError({
     code: 'image.damaged',
     exit: 'notDone',
-    message: `${name} changed while it was copied`,
+    message: `${name} changed while it was being copied`,
     fix: 'load it again: node-agent image load FILE',
   });
 }

@@ -55,7 +55,10 @@ test('a node that may have a copy gets all of it and the tokens; any other gets 
   };
   assert.deepEqual(await fetchTo(COPY, 'copy.db'), [TOKENS]);
   assert.ok(readFileSync(`${folder}/copy.db`).equals(bytes));
-  await assert.rejects(fetchTo(WORKER, 'stolen.db'), { code: 'node.silent', evidence: /gives no snapshot/ });
+  await assert.rejects(fetchTo(WORKER, 'stolen.db'), {
+    code: 'node.silent',
+    evidence: /refused to send a snapshot/,
+  });
   bytes = bytes.subarray(0, -1);
   await assert.rejects(fetchTo(COPY, 'half.db'), { code: 'etcd.rejected' });
   assert.deepEqual(readdirSync(folder).sort(), ['copy.db', 'sent']);

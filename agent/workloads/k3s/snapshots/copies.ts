@@ -37,7 +37,7 @@ export function sendSnapshots(
       throw new AgentError({
         code: 'k3s.no-copy',
         exit: 'refused',
-        message: 'it gives no snapshot to this node',
+        message: 'the server refused to send a snapshot to this node',
       });
     }
     const file = files.temporaryBeside(path.join(folder, 'sent.db'));

@@ -113,10 +113,10 @@ function conditions(
       {
         code: 'k3s.no-quorum',
         state: 'waiting',
-        summary: 'Kubernetes does not work: most of its servers do not answer',
+        summary: 'Kubernetes has no quorum: most of its servers are unreachable',
         evidence: `missing: ${missing.map((id) => names.get(id) ?? id.slice(0, 8)).join(', ')}`,
         endedBy:
-          'their return; if they are lost permanently, this node has its data: sudo node-agent k3s snapshot restore',
+          'bring the servers back. If they are lost permanently, run sudo node-agent k3s snapshot restore on this node',
       },
     ];
   }
@@ -125,9 +125,10 @@ function conditions(
     {
       code: 'k3s.snapshot-failed',
       state: 'waiting',
-      summary: 'no snapshot of Kubernetes can be taken on this node',
+      summary: 'cannot take a Kubernetes snapshot on this node',
       evidence: failed,
-      endedBy: 'retried automatically, each minute',
+      endedBy:
+        'wait: the agent retries every minute; if this persists, see journalctl -u clusteros-node-k3s-server',
     },
   ];
 }

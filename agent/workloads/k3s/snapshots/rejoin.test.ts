@@ -97,7 +97,7 @@ test('after a restore the servers join the restored one, and none that still run
   assert.match(await pass(0), new RegExp(`${cluster}-${next[first.id]} --restore .*/restored.db server`));
   // The third does not know yet, and still has a quorum with the second.
   await pass(2, true);
-  assert.equal(await pass(1), 'no other server of Kubernetes answers');
+  assert.equal(await pass(1), 'no other Kubernetes server answers');
   ready.add(first.id);
   await pass(0);
   assert.doesNotMatch(await pass(0), /--restore/, 'once is enough');

@@ -30,7 +30,7 @@ export const slurmAccounting: Role = {
   placement: 'holder',
   program: ACCOUNTING_PROGRAM,
   ports: () => [
-    { port: PORTS.accounting, protocol: 'tcp', audience: 'mesh', summary: 'accounting of jobs (slurmdbd)' },
+    { port: PORTS.accounting, protocol: 'tcp', audience: 'mesh', summary: 'job accounting (slurmdbd)' },
   ],
   serviceAddress: ACCOUNTING_ADDRESS,
   requires: 'munge',
@@ -51,7 +51,7 @@ export const slurmAccounting: Role = {
     while (!signal.aborted) {
       const isReady = await register(context, signal).catch((error) => expected(error, 'program.'));
       // slurmctld turns to it only after this report.
-      if (isReady === true) return context.report({ summary: 'keeps account of all jobs' });
+      if (isReady === true) return context.report({ summary: 'recording all jobs' });
       await clock.pause(LOOK_MS, signal);
     }
   },

@@ -20,7 +20,7 @@ export const munge: NodeWorkload = {
     if (key === undefined) {
       return {
         reason: 'this node has no cluster key yet',
-        endedBy: 'node-agent status says how it gets one',
+        endedBy: 'run node-agent status to see how to provide the key',
       };
     }
     return [

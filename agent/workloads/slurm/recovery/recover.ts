@@ -59,7 +59,7 @@ export async function recover(
   // What follows copes with one that does not answer in time.
   await until(() => isUp(ask), ANSWER_MS, signal);
   // Nodes that start as well wait for a report.
-  await context.report({ summary: 'the queue is put right after a crash' });
+  await context.report({ summary: 'recovering the queue after a crash' });
   const shown = await ask('squeue', '--all', '--noheader', `--format=${QUEUE_FORMAT}`);
   // Without the queue, all of its jobs would look lost.
   if (shown === undefined) throw noAnswer();

@@ -28,6 +28,6 @@ export async function isUp(ask: Ask): Promise<boolean> {
 }
 
 export function noAnswer(): AgentError {
-  const message = 'slurmctld stopped answering while its queue was put right after a crash';
+  const message = 'slurmctld stopped responding during queue recovery';
   return new AgentError({ code: 'program.failed', exit: 'internal', message });
 }

@@ -149,7 +149,7 @@ function conditionOf({ addition, reason }: Refused): FoundCondition {
   return {
     code: 'slurm.setting-refused',
     state: 'misconfigured',
-    summary: `SLURM refuses a setting, which is left out: ${wordsFor(addition)}`,
+    summary: `ignoring a setting that SLURM rejects: ${wordsFor(addition)}`,
     evidence: reason,
     endedBy: `correct workloads.${CONTROLLER} in the settings of this node`,
   };
