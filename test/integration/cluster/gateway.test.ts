@@ -89,7 +89,7 @@ async function loseEachNode(t: TestContext, shared: string): Promise<void> {
     };
     await eventually(
       'an address in use is refused',
-      async () => /the machine \S+ has it/.test(await statuses()),
+      async () => /it is in use by \S+;/.test(await statuses()),
       SOON,
     );
     assert.equal(await having(), 0);
