@@ -54,3 +54,21 @@ test('a silent watch is restarted when there are changes', { timeout: 300_000 },
   );
   assert.equal(watches, 2);
 });
+
+test('a watch that is stopped during its first read opens no stream', async (t) => {
+  const header = { cluster_id: '1', member_id: '1', revision: '5' };
+  const stop = new AbortController();
+  const asked: (string | undefined)[] = [];
+  const server = http.createServer((request, response) => {
+    asked.push(request.url);
+    stop.abort();
+    response.end(JSON.stringify({ header }));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = createEtcdClient({ endpoints: () => [endpoint], tls: () => undefined });
+  t.after(() => client.close());
+  await Array.fromAsync(client.watch('k', {}, stop.signal));
+  assert.deepEqual(asked, ['/v3/kv/range']);
+});

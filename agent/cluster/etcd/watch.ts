@@ -43,7 +43,8 @@ export async function* watch(
       yield { kind: 'reset', kvs: values.kvs, revision: values.revision };
     }
     const endpoint = access.failover.ranked()[0];
-    if (endpoint === undefined) continue;
+    // A listener is not called for a signal that aborted during the read.
+    if (endpoint === undefined || signal.aborted) continue;
     const connection = new AbortController();
     const stop = () => connection.abort();
     signal.addEventListener('abort', stop, { once: true });
