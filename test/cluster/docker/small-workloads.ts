@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { settled } from '../forming.ts';
-import { holderOf } from '../leadership.ts';
+import { holderOf, roleIn } from '../leadership.ts';
 import { eventuallyHolds } from '../waits.ts';
 import type { DockerCluster } from './cluster.ts';
 
@@ -20,7 +20,10 @@ export async function placeSmallWorkloads({ machines }: DockerCluster): Promise<
   const others = machines.filter((machine) => machine !== bare);
   const holder = await holderOf(others);
   const target = others.find((machine) => machine !== holder) ?? assert.fail();
-  await bare.must(['node-agent', 'role', 'move', 'page', target.name], { timeoutMs: LIMIT_MS });
+  const move = ['node-agent', 'role', 'move', 'page', target.name];
+  assert.equal((await bare.must(move, { timeoutMs: LIMIT_MS })).trim(), `${target.name} holds the role page`);
+  // A container's status is cached, and the last one of the holder is older than the move.
+  await holder.until('it has released the page', (it) => roleIn(it, 'page')?.here !== 'holding', 10_000);
   assert.equal(await holderOf(machines), target);
   await target.powerCut();
   await holderOf(others.filter((machine) => machine !== target));
