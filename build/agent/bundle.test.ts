@@ -92,7 +92,7 @@ test('a stopped build leaves nothing behind', async () => {
     arch: 'x64',
     cache,
     signal: controller.signal,
-    onProgress: (step) => step.startsWith('making') && setTimeout(() => controller.abort(), 100),
+    onProgress: (step) => step.startsWith('building') && setTimeout(() => controller.abort(), 100),
   });
   await assert.rejects(building, { code: 'interrupted' });
   assert.deepEqual(await cache.list(), []);

@@ -118,7 +118,7 @@ async function isInOrder(machine: Machine, count: number, key: string): Promise<
 
 /** What a machine may say that gets too little of its processor: here that is the host's fault. */
 const SLOWNESS =
-  /in time|timed out|result '(timeout|signal)'|status=9\/KILL|not answer|had not ended|not finished after|loop is stuck/;
+  /in time|timed out|result '(timeout|signal)'|status=9\/KILL|not answer|not finished after|loop is stuck/;
 
 /** Of slurmd, when its way through the mesh comes a moment after the controller. */
 const FIRST_TRY = /Unable to contact slurm controller|failed to load configs. Retrying/;

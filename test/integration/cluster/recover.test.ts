@@ -48,7 +48,7 @@ for (const [way, words, skip] of [
       assert.equal(await get(last, '/later'), way === 'from a snapshot' ? '' : 'yes');
 
       if (way === 'from a snapshot') {
-        assert.match(said, /^Lost: \d+ writes after the snapshot[\s\S]*"\/later"/m);
+        assert.match(said, /^Lost: (1 write|(?!1 )\d+ writes) after the snapshot[\s\S]*"\/later"/m);
         await last.until(
           'has another key',
           ({ cluster: { keyFingerprint } }) => keyFingerprint !== old.keyFingerprint,
