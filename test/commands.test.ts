@@ -3,7 +3,7 @@ import { globSync, readFileSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import type { Command, Option } from 'commander';
-import { makeProgram as makeAgent } from '../agent/interface/cli/program.ts';
+import { describeProgram } from '../agent/program/commands.ts';
 import { makeProgram as makeBuilder } from '../build/cli/program.ts';
 
 /** A command that a document, a template or a message names is one that exists, with the options it has. */
@@ -18,8 +18,7 @@ const PROGRAMS: Readonly<Record<string, Command>> = {
     exitWith: nothing,
     stopWithin: nothing,
   }),
-  // The context is for running a command, which nothing here does.
-  'node-agent': makeAgent({} as Parameters<typeof makeAgent>[0], nothing),
+  'node-agent': describeProgram(),
 };
 
 const optionOf = (command: Command | null, word: string): Option | undefined =>

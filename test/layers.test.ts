@@ -97,6 +97,17 @@ test('imports go down from room to room', () => {
   assert.deepEqual([...needed].sort(), allowed.sort(), 'an exception that nobody needs');
 });
 
+test('no file of the agent outside workloads/ imports a particular workload', () => {
+  const wrong = globSync('agent/**/*.ts', { cwd: ROOT })
+    .filter((file) => isSource(file) && !file.startsWith('agent/workloads/'))
+    .flatMap((file) =>
+      importsOf(file)
+        .filter((name) => /^agent\/workloads\/.+\//.test(name))
+        .map((name) => `${file} imports ${name}`),
+    );
+  assert.deepEqual(wrong, []);
+});
+
 test('no file imports itself by way of others, not even for types', () => {
   const files = globSync(SOURCES, { cwd: ROOT }).filter(isSource);
   const imports = new Map(files.map((file) => [file, importsOf(file)]));

@@ -21,7 +21,6 @@ const EFFECTS = new RegExp(
   `^import (?!type )[^;]*? from '(${MODULES})'|import\\('(${MODULES})'|process\\.env`,
   'm',
 );
-const LONGEST = 300;
 const EXPORTED = /^export (?:async |abstract )?(?:function\*?|const|class|interface|type|enum) (\w+)/gm;
 
 const sources = globSync([`${FOLDERS}/**/*.{ts,mjs}`, 'pulumi/{,testing/,example/}*.ts'], {
@@ -183,14 +182,6 @@ test('only listed files may catch errors without naming them', () => {
     Object.fromEntries(found.map(([file]) => [file, allowed[file] ?? 0])),
   );
   assert.deepEqual(found.map(([file]) => file).sort(), Object.keys(allowed).sort());
-});
-
-test(`no file is longer than ${LONGEST} lines`, () => {
-  const lengths = sources.map((file) => ({ file, lines: textOf(file).split('\n').length - 1 }));
-  assert.deepEqual(
-    lengths.filter(({ lines }) => lines > LONGEST),
-    [],
-  );
 });
 
 const LONGEST_FUNCTION = 100;

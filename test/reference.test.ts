@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
-import { COMMANDS } from '../agent/interface/cli/commands.ts';
 import { SHELLS, type Shell } from '../agent/interface/cli/reference/completion.ts';
+import { COMMANDS } from '../agent/program/commands.ts';
 import { runCli } from '../build/cli/testing/run-cli.ts';
 import { run } from '../build/host.ts';
 import { manual } from '../image-layers/manual/layer.ts';
@@ -92,7 +92,7 @@ async function rendered(page: string): Promise<string> {
 
 test("the agent's man page has every listed command with its options and examples", async () => {
   const text = await rendered(inImage('/man1/'));
-  for (const { name, hidden = false, examples, options = [] } of COMMANDS) {
+  for (const { name, hidden = false, examples, options = [] } of COMMANDS.flatMap(({ rows }) => rows)) {
     assert.equal(text.includes(`node-agent ${name} [options]`), !hidden, name);
     for (const part of hidden ? [] : [...examples, ...options.map(([flags]) => flags)])
       assert.ok(text.includes(part), part);

@@ -21,7 +21,7 @@ import { graphText } from '../cluster/engine/graph.ts';
 import type { HaltReason } from '../cluster/engine/halt-reason.ts';
 import type { Resources } from '../cluster/engine/resources.ts';
 import { createStore } from '../cluster/engine/store.ts';
-import { createPatientClient } from '../cluster/etcd/retrying-client.ts';
+import { createRetryingClient } from '../cluster/etcd/retrying-client.ts';
 import { createEvents } from '../cluster/events/recorder.ts';
 import { gossipService } from '../cluster/gossip/controller.ts';
 import { createMesh } from '../cluster/mesh/mesh.ts';
@@ -31,33 +31,30 @@ import { createKeep } from '../cluster/registry/keep.ts';
 import { createTime } from '../cluster/time/controller.ts';
 import { createClocks } from '../cluster/timers/clocks.ts';
 import { createTimers } from '../cluster/timers/controller.ts';
-import type { ApiParts } from '../interface/api/routes.ts';
+import { type ApiParts, routeOf } from '../interface/api/routes.ts';
 import type { ClusterView } from '../interface/api/view.ts';
 import { createMetrics } from '../interface/metrics/controller.ts';
+import type { CoreContext } from '../interface/operations/context.ts';
 import { createDeparture, type Departure } from '../interface/operations/departure.ts';
 import { createEviction } from '../interface/operations/eviction.ts';
-import { createOrders } from '../interface/operations/orders.ts';
 import type { Facts } from '../node/status/facts.ts';
 import type { FoundCondition } from '../node/status/status.ts';
 import { isAnyUsed } from '../runtime/contract/in-use.ts';
 import { installed } from '../runtime/contract/installed.ts';
 import { createKeyNews } from '../runtime/contract/key-change.ts';
 import { portTable } from '../runtime/contract/ports.ts';
+import type { ServiceContext } from '../runtime/contract/service.ts';
 import { createEvery } from '../runtime/node-workloads/every.ts';
 import { createReplicas } from '../runtime/replica/replicas.ts';
 import { askNodes } from '../runtime/roles/ask-nodes.ts';
 import { createRoles } from '../runtime/roles/controller.ts';
 import { createGuard } from '../runtime/roles/guard.ts';
 import { RESTART_SIGNAL } from '../runtime/roles/handover.ts';
-import { followImages } from '../workloads/k3s/images/follow.ts';
-import { createK3sOrders } from '../workloads/k3s/operations.ts';
-import { k3sRanges } from '../workloads/k3s/ranges.ts';
-import { createKubeSnapshots } from '../workloads/k3s/snapshots/keeper.ts';
-import { createSlurmOrders } from '../workloads/slurm/requests/client.ts';
 import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 import { haltController } from './halt.ts';
 import { createKeyChanges, type KeyChanges } from './key-changes.ts';
 import { observeController } from './observe.ts';
+import { CORE_OPERATIONS, startServices } from './operations.ts';
 import { createSnapshots } from './snapshot.ts';
 
 /** What makes machines a cluster, as the daemon sees it. */
@@ -121,7 +118,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     units,
     services: installed(ROLES),
     portsOf: (settings) => portTable(settings, installed(WORKLOADS)),
-    otherRanges: k3sRanges,
+    otherRanges: (settings) => WORKLOADS.flatMap(({ ranges }) => ranges?.(settings) ?? []),
   });
   const consensus = createConsensus({
     paths,
@@ -169,11 +166,18 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     roles: installed(ROLES),
   });
   const accounts = createAccounts(paths, SESSIONS);
-  const slurm = createSlurmOrders({ paths, channel: discovery.channel, get: store.get });
   const keep = createKeep(client);
-  const snapshots = createKubeSnapshots({ paths, channel: discovery.channel, get: store.get, log });
-  const patient = createPatientClient(client, () => quorumMsOf(pace()));
-  const k3s = createK3sOrders({ paths, get: store.get, keep: createKeep(patient), ask, snapshots });
+  const quorumMs = () => quorumMsOf(pace());
+  const context: ServiceContext = {
+    ...{ paths, log, ask, quorumMs, get: store.get, channel: discovery.channel },
+    etcd: createRetryingClient(client, quorumMs),
+    members: () => snapshot.view().members,
+  };
+  const services = startServices(context);
+  const self = () => {
+    const identity = store.get('facts')?.identity;
+    return identity === undefined || identity instanceof AgentError ? undefined : identity.id;
+  };
   const every = createEvery({
     units,
     selfArgv: processes.selfArgv(),
@@ -188,10 +192,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     discovery,
     gossip,
     consensus,
-    self: () => {
-      const identity = store.get('facts')?.identity;
-      return identity === undefined || identity instanceof AgentError ? undefined : identity.id;
-    },
+    self,
     tellWorkloads: createKeyNews(installed(WORKLOADS), clock.monotonicMs),
     clusterName: () => store.get('facts')?.settings.settings?.cluster.name ?? '',
     events,
@@ -206,7 +207,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     log,
     retire: async () => {
       const name = ownCardOf(store)?.name;
-      if (name !== undefined) await slurm.retireNode(name);
+      if (name !== undefined) await services.retireNode(name);
       await every.leave(stop);
     },
     resignRoles: roles.resignAll,
@@ -249,21 +250,22 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     accounts.controller,
     roles,
     every,
-    followImages(paths, discovery.channel),
-    snapshots.controller,
+    ...services.controllers,
     createMetrics({ text: snapshot.metrics }),
     observeController({ events, snapshot: snapshot.observed }),
   ];
   const joinsChanged = (addresses: readonly string[]) => {
     joins = addresses;
   };
-  const operations = createOrders({
-    ...{ store, paths, log, consensus, keys, departure, joinsChanged, again, slurm, k3s, pace },
-    etcd: patient,
+  const core: CoreContext = {
+    ...{ ...context, ...services, consensus, keys, departure, joinsChanged, again, self },
+    roles: ROLES.map(({ name }) => name),
+    now: clock.wallClock,
     drain: () => every.drain(stop),
     forceLeave: gossip.evict,
     logout: createLogout({ channel: discovery.channel, get: store.get, isOpen: accounts.isOpen }),
-  });
+  };
+  const operations = [...CORE_OPERATIONS.map((operation) => routeOf(operation, core)), ...services.routes];
   const giveUp = (reason: string) => {
     log.error('exiting because a part of the agent hangs; systemd restarts it', { reason });
     processes.endNow(EXIT_CODES.internal.code);

@@ -6,8 +6,7 @@ import { isResetRequested, performReset } from '../interface/operations/reset.ts
 import { installed } from '../runtime/contract/installed.ts';
 import { portTable } from '../runtime/contract/ports.ts';
 import { forgetAll } from '../runtime/node-workloads/node-units.ts';
-import { DATABASE_UNIT } from '../workloads/slurm/accounting/workload.ts';
-import { NODE_WORKLOADS, ROLES } from '../workloads/workloads.ts';
+import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 
 const STOP_MS = 10_000;
 
@@ -25,7 +24,7 @@ interface ResetInputs {
 export async function finishReset({ paths, environment, log }: ResetInputs): Promise<void> {
   if (!(await isResetRequested(paths))) return;
   const units = unitsFor(paths, environment);
-  const mesh = createMesh({ paths, units, portsOf: portTable });
+  const mesh = createMesh({ paths, units, portsOf: (settings) => portTable(settings, WORKLOADS) });
   await performReset(
     paths,
     {
@@ -33,7 +32,8 @@ export async function finishReset({ paths, environment, log }: ResetInputs): Pro
       leave: async () => {},
       'stop-engines': async () => {
         await Promise.all(ROLES.map(({ name }) => units.stop(`role-${name}`, STOP_MS)));
-        await units.stop(DATABASE_UNIT, STOP_MS);
+        for (const unit of ROLES.flatMap(({ otherUnits = [] }) => otherUnits))
+          await units.stop(unit, STOP_MS);
         await forgetAll({ paths, units, log }, installed(NODE_WORKLOADS));
         await Promise.all((['etcd', 'serf'] as const).map((name) => units.stop(name, STOP_MS)));
       },

@@ -3,17 +3,12 @@ import { createLanAddress } from './gateway/lan-address.ts';
 import { createGateway } from './gateway/workload.ts';
 import { home } from './home/workload.ts';
 import { createJupyterhub } from './jupyterhub/workload.ts';
-import { createK3sAgent } from './k3s/agent.ts';
-import { createK3sApi } from './k3s/api.ts';
-import { createK3sServer } from './k3s/server.ts';
+import { K3S_WORKLOADS } from './k3s/k3s.ts';
 import { nodeMetrics } from './node-metrics/workload.ts';
 import { page } from './page/workload.ts';
-import { slurmAccounting } from './slurm/accounting/workload.ts';
-import { createSlurmController } from './slurm/controller.ts';
-import { munge } from './slurm/munge/workload.ts';
-import { createSlurmNode } from './slurm/node.ts';
+import { SLURM_WORKLOADS } from './slurm/slurm.ts';
 
-/** All that the cluster runs. */
+/** All that the cluster runs. Their commands are listed in `commands.ts`, which loads none of this. */
 export const WORKLOADS: readonly Workload[] = [
   page,
   nodeMetrics,
@@ -21,14 +16,9 @@ export const WORKLOADS: readonly Workload[] = [
   createGateway(),
   createLanAddress(),
   home,
-  munge,
-  createSlurmController(),
-  slurmAccounting,
-  createSlurmNode(),
+  ...SLURM_WORKLOADS,
   createJupyterhub(),
-  createK3sServer(),
-  createK3sAgent(),
-  createK3sApi(),
+  ...K3S_WORKLOADS,
 ];
 
 /** Those with one holder. */

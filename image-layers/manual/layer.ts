@@ -1,7 +1,7 @@
-import { describeProgram } from '../../agent/interface/cli/program.ts';
 import { commandTree } from '../../agent/interface/cli/reference/command-tree.ts';
 import { completionScript } from '../../agent/interface/cli/reference/completion.ts';
 import { manPage } from '../../agent/interface/cli/reference/man-page.ts';
+import { describeProgram } from '../../agent/program/commands.ts';
 import { defineLayer } from '../folder.ts';
 
 const NAME = 'node-agent';

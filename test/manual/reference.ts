@@ -5,8 +5,10 @@ import type { Command } from 'commander';
 import * as z from 'zod';
 import { ALIASES } from '../../agent/base/config/environment.ts';
 import { DEFAULT_SETTINGS, settingsSchema } from '../../agent/base/config/settings.ts';
-import { describeProgram } from '../../agent/interface/cli/program.ts';
+import { VIEW_ROUTES } from '../../agent/interface/api/routes.ts';
 import { commandTree } from '../../agent/interface/cli/reference/command-tree.ts';
+import { describeProgram } from '../../agent/program/commands.ts';
+import { OPERATIONS } from '../../agent/program/operations.ts';
 import { portTable } from '../../agent/runtime/contract/ports.ts';
 import { WORKLOADS } from '../../agent/workloads/workloads.ts';
 import { makeProgram } from '../../build/cli/program.ts';
@@ -27,6 +29,7 @@ export function referencePages(): Map<string, string> {
     'node-agent.md': commandsPage(describeProgram(), 'Run it on any node, as root (`sudo`).'),
     'cluster-yaml.md': definitionPage(),
     'node-yaml.md': settingsPage(),
+    'api.md': apiPage(),
     'ports.md': portsPage(),
     'conditions.md': conditionsPage(),
     'events.md': eventsPage(),
@@ -101,6 +104,31 @@ same on all nodes.`,
     ),
     `The cluster key (\`CLUSTEROS_CLUSTER_KEY\` or \`CLUSTER_AUTH_KEY\`) and an enrolment token (\`CLUSTEROS_JOIN_TOKEN\`) can be
 variables too. They are secrets, and never part of \`node.yaml\`.`,
+  ];
+}
+
+function apiPage(): string[] {
+  const fieldsOf = (schema: z.ZodType | undefined, io: 'input' | 'output'): string => {
+    const top = schema === undefined ? {} : z.toJSONSchema(schema, { io, unrepresentable: 'any' });
+    const names = (top.anyOf ?? top.oneOf ?? [top]).flatMap(({ properties = {} }) => Object.keys(properties));
+    return [...new Set(names)].map(code).join(', ');
+  };
+  return [
+    '# Operations of the agent',
+    `The commands of \`node-agent\` call these operations, by HTTP on a socket that only root can open. Bodies are JSON; an
+error is [the same document](json.md) as that of \`--json\`. An operation that needs a quorum waits through one election.`,
+    fenced('sudo curl --unix-socket /run/clusteros/agent.sock http://localhost/v1/tokens'),
+    table(
+      ['operation', 'purpose', 'request', 'response', 'needs a quorum'],
+      OPERATIONS.map(({ method, path: route, summary, request, response, needs }) => [
+        code(`${method} ${route}`),
+        prose(summary),
+        fieldsOf(request, 'input'),
+        fieldsOf(response, 'output'),
+        needs?.includes('quorum') ? 'yes' : '',
+      ]),
+    ),
+    `These answer \`GET\` in every state, from what the node itself knows: ${VIEW_ROUTES.map(({ path: route }) => code(route)).join(', ')}.`,
   ];
 }
 

@@ -6,8 +6,12 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import { broken, parseSurface, renderSurface, surfaceOf } from './surface.ts';
 
-/** Errors whose inputs work now. */
-const RETIRED = ['codes of conditions and errors: adopt.path'];
+const RETIRED = [
+  // Its inputs work.
+  'codes of conditions and errors: adopt.path',
+  // Of the recorder of test fixtures (test/package-index), which neither program runs.
+  'codes of conditions and errors: archive.list-missing',
+];
 
 const now = await surfaceOf(path.join(import.meta.dirname, '..', '..'));
 const recordings = globSync('surface-*.txt', { cwd: import.meta.dirname });

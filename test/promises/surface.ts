@@ -22,7 +22,7 @@ export async function surfaceOf(root: string): Promise<Surface> {
   const surface: Surface = new Map();
   const required: string[] = [];
   const programs = {
-    'agent/base': (await load('agent/interface/cli/program.ts')).makeProgram({}, () => {}),
+    'agent/base': (await load('agent/program/commands.ts')).describeProgram(),
     build: (await load('build/cli/program.ts')).makeProgram({}),
   };
   for (const [folder, program] of Object.entries(programs)) {
@@ -31,9 +31,10 @@ export async function surfaceOf(root: string): Promise<Surface> {
     surface.set(`commands of ${program.name()}`, commandsOf(program, program.name(), required));
     surface.set(`exit codes of ${program.name()}`, exits);
   }
-  const { ROUTES, STATUS_ROUTES } = await load('agent/interface/api/routes.ts');
+  const { VIEW_ROUTES, STATUS_ROUTES } = await load('agent/interface/api/routes.ts');
+  const { OPERATIONS } = await load('agent/program/operations.ts');
   const routes = (all) => all.map(({ method, path: route }) => `${method} ${route}`);
-  surface.set('routes', routes(ROUTES));
+  surface.set('routes', routes([...VIEW_ROUTES, ...OPERATIONS]));
   surface.set('routes of the read-only socket', routes(STATUS_ROUTES));
   for (const [name, [file, key]] of Object.entries(SCHEMAS)) {
     const schema = z.toJSONSchema((await load(file))[key], { io: 'input', unrepresentable: 'any' });

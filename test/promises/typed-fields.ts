@@ -24,6 +24,11 @@ export function documentsIn(root: string): Map<string, string[]> {
         const lines = type === undefined ? [] : fieldsOf(checker, type);
         const line = source.text.slice(0, node.end).split('\n').length;
         if (lines.length > 0) found.set(`${name}:${line}`, lines);
+        // Recordings of e3b34e43 list what stands below the only field of a response, too.
+        if (node.expression?.text === 'defineOperation' && checker.getPropertiesOfType(type).length === 1) {
+          const [inner] = checker.getTypeOfSymbol(checker.getPropertiesOfType(type));
+          found.set(`${name}:${line} (its field)`, fieldsOf(checker, inner));
+        }
         const isFunction = node.kind === SyntaxKind.FunctionDeclaration;
         node.forEachChild((child) => void visit(child, isFunction ? MAKES_ONE.test(node.name.text) : maker));
       };
@@ -62,14 +67,19 @@ function documentAt(checker, node, file: string, maker: boolean) {
   if (node.kind === SyntaxKind.CallExpression) {
     const called = node.expression.name?.text ?? node.expression.text;
     if (Object.hasOwn(ARGUMENT, called)) return checker.getTypeAtLocation(node.arguments[ARGUMENT[called]]);
-    // The answers of the socket's commands.
-    if (node.expression.expression?.text === 'does') return awaited(checker, checker.getTypeAtLocation(node));
+    if (called === 'defineOperation') return responseOf(checker, checker.getTypeAtLocation(node));
   }
   // What `rollout` says of each machine.
   const isVerb = file.includes('rollout') && ['work', 'document'].includes(node.name?.text);
   if (!isVerb || ![SyntaxKind.PropertyAssignment, SyntaxKind.MethodDeclaration].includes(node.kind)) return;
   const [signature] = checker.getSignaturesOfType(checker.getTypeAtLocation(node), SignatureKind.Call);
   return signature && awaited(checker, checker.getReturnTypeOfSignature(signature));
+}
+
+function responseOf(checker, operation) {
+  const handle = checker.getPropertiesOfType(operation).filter(({ name }) => name === 'handle');
+  const [signature] = checker.getSignaturesOfType(checker.getTypeOfSymbol(handle)[0], SignatureKind.Call);
+  return awaited(checker, checker.getReturnTypeOfSignature(signature));
 }
 
 function awaited(checker, type) {

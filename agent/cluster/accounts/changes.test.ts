@@ -6,11 +6,11 @@ import { createMemoryEtcd } from '../../testing/memory-etcd.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { SSH_KEY } from '../../testing/ssh-key.ts';
 import { registryOf } from '../registry/reduce.ts';
-import { createAccountOrders } from './changes.ts';
+import { createAccountEditor } from './changes.ts';
 import { carryAccounts, keepAccounts } from './kept-accounts.ts';
 import { viewOfKey } from './keys.ts';
 import { hashPassword } from './password.ts';
-import type { AccountWish } from './requests.ts';
+import type { AccountRequest } from './requests.ts';
 import { viewOf } from './view.ts';
 
 function station(t: TestContext, silent: readonly string[] = []) {
@@ -19,7 +19,7 @@ function station(t: TestContext, silent: readonly string[] = []) {
   const etcd = createMemoryEtcd();
   const loggedOut: number[] = [];
   const jobs: [string, number][] = [];
-  const change = createAccountOrders({
+  const change = createAccountEditor({
     etcd,
     systemAccounts: [
       put('etc/passwd', 'root:x:0:0::/root:/bin/bash\nada:x:1000:1000::/home/ada:/bin/bash\n'),
@@ -41,8 +41,8 @@ function station(t: TestContext, silent: readonly string[] = []) {
     const found = registryOf((await etcd.range(PREFIX, { prefix: true })).kvs).registry.accounts;
     return found ?? { nextId: 0, users: [], groups: [] };
   };
-  const add = (name: string, more: Partial<AccountWish> = {}) =>
-    change({ act: 'add', name, keys: [], groups: [], ...more } as AccountWish);
+  const add = (name: string, more: Partial<AccountRequest> = {}) =>
+    change({ act: 'add', name, keys: [], groups: [], ...more } as AccountRequest);
   const ids = async () => Object.fromEntries((await accounts()).users.map(({ name, id }) => [name, id]));
   return { etcd, state: paths.state, change, add, accounts, ids, loggedOut, jobs };
 }

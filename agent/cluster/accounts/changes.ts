@@ -5,7 +5,7 @@ import type { EtcdClient } from '../etcd/types.ts';
 import { viewOfKey } from './keys.ts';
 import { newLinkSecret } from './login-link.ts';
 import { disabledAccount, requireNewName, reserved, systemNames } from './names.ts';
-import type { AccountWish } from './requests.ts';
+import type { AccountRequest } from './requests.ts';
 import { requirePlainAccount, requirePlainGroup } from './rights.ts';
 import { createAccountStore } from './store.ts';
 import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
@@ -28,15 +28,15 @@ export interface AccountDeps {
 export type JobsAct = 'hold-jobs' | 'release-jobs' | 'cancel-jobs';
 
 type AccountStore = ReturnType<typeof createAccountStore>;
-type WishTo<Act extends AccountWish['act']> = Extract<AccountWish, { act: Act }>;
+type RequestTo<Act extends AccountRequest['act']> = Extract<AccountRequest, { act: Act }>;
 
 /** Carries out what an operator wants of the accounts. @throws AgentError `account.`; EtcdError without a quorum */
-export function createAccountOrders(deps: AccountDeps) {
+export function createAccountEditor(deps: AccountDeps) {
   const { etcd, systemAccounts, isShared, logout, changeJobsOf } = deps;
   const store = createAccountStore(etcd);
   const mayCreate = async (name: string) => requireNewName(name, await systemNames(systemAccounts));
 
-  const add = async ({ name, keys, password, groups }: WishTo<'add'>): Promise<Done> => {
+  const add = async ({ name, keys, password, groups }: RequestTo<'add'>): Promise<Done> => {
     await mayCreate(name);
     if (!groups.includes(ADMINS.name)) requirePlainAccount(name);
     const ids = await Promise.all(groups.map((group) => groupId(store, group)));
@@ -57,8 +57,8 @@ export function createAccountOrders(deps: AccountDeps) {
     }
   };
 
-  const close = async (wish: WishTo<'disable' | 'enable' | 'remove'>): Promise<Done> => {
-    const { act, name } = wish;
+  const close = async (request: RequestTo<'disable' | 'enable' | 'remove'>): Promise<Done> => {
+    const { act, name } = request;
     const { id } = await store.find(name);
     if (act === 'enable') {
       await store.edit(name, ({ disabled: _, ...record }) => record);
@@ -86,48 +86,32 @@ export function createAccountOrders(deps: AccountDeps) {
     };
   };
 
-  const joinGroup = async ({ group, names }: WishTo<'join-group'>): Promise<Done> => {
-    await Promise.all(names.map(store.find));
-    const known = await store.findGroup(group);
-    if (known === undefined) {
-      await mayCreate(group);
-      requirePlainGroup(group);
-    }
-    const id = known ?? (await store.addGroup(group));
-    for (const name of names)
-      await store.edit(name, (record) => ({ ...record, groups: [...new Set([...record.groups, id])] }));
-    if (names.length === 0 && known !== undefined) return { done: `the group ${group} exists already` };
-    const created = known === undefined ? `created the group ${group} with the id ${id}` : undefined;
-    const joined = names.length > 0 ? `added ${names.join(', ')} to ${group}` : undefined;
-    return {
-      done: [created, joined].filter(Boolean).join('; '),
-      ...(joined === undefined ? {} : { note: 'It counts from their next login.' }),
-    };
-  };
-
-  return async (wish: AccountWish): Promise<Done> => {
-    switch (wish.act) {
+  return async (request: AccountRequest): Promise<Done> => {
+    switch (request.act) {
       case 'add':
-        return add(wish);
+        return add(request);
       case 'add-keys':
-        await store.edit(wish.name, (record) => ({
+        await store.edit(request.name, (record) => ({
           ...record,
-          keys: distinct([...record.keys, ...wish.keys]),
+          keys: distinct([...record.keys, ...request.keys]),
         }));
-        return { done: `${wish.name} can log in with the key${wish.keys.length === 1 ? '' : 's'}` };
+        return { done: `${request.name} can log in with the key${request.keys.length === 1 ? '' : 's'}` };
       case 'remove-key':
-        return removeKey(store, wish);
+        return removeKey(store, request);
       case 'set-password':
-        await store.edit(wish.name, ({ link: _, ...record }) => ({ ...record, password: wish.password }));
-        return { done: `${wish.name} has ${wish.password === undefined ? 'no' : 'a new'} password` };
+        await store.edit(request.name, ({ link: _, ...record }) => ({
+          ...record,
+          password: request.password,
+        }));
+        return { done: `${request.name} has ${request.password === undefined ? 'no' : 'a new'} password` };
       case 'login-link':
-        return loginLink(store, wish, deps.loginPage());
+        return loginLink(store, request, deps.loginPage());
       case 'join-group':
-        return joinGroup(wish);
+        return joinGroup(store, request, mayCreate);
       case 'leave-group':
-        return leaveGroup(store, wish);
+        return leaveGroup(store, request);
       default:
-        return close(wish);
+        return close(request);
     }
   };
 }
@@ -145,7 +129,7 @@ async function groupId(store: AccountStore, name: string): Promise<number> {
 
 async function loginLink(
   store: AccountStore,
-  { name, hours }: WishTo<'login-link'>,
+  { name, hours }: RequestTo<'login-link'>,
   page: string,
 ): Promise<Done> {
   const { secret, digest } = newLinkSecret();
@@ -157,7 +141,7 @@ async function loginLink(
   return { done: `${page}#${name}:${secret}` };
 }
 
-async function removeKey(store: AccountStore, { name, key }: WishTo<'remove-key'>): Promise<Done> {
+async function removeKey(store: AccountStore, { name, key }: RequestTo<'remove-key'>): Promise<Done> {
   const isMeant = (line: string) => {
     const { fingerprint, comment } = viewOfKey(line);
     return comment === key || (key.startsWith('SHA256:') && fingerprint.startsWith(key));
@@ -170,7 +154,30 @@ async function removeKey(store: AccountStore, { name, key }: WishTo<'remove-key'
   return { done: `removed the SSH key from ${name}`, note: 'Sessions that began with it continue.' };
 }
 
-async function leaveGroup(store: AccountStore, { group, names }: WishTo<'leave-group'>): Promise<Done> {
+async function joinGroup(
+  store: AccountStore,
+  { group, names }: RequestTo<'join-group'>,
+  mayCreate: (name: string) => Promise<void>,
+): Promise<Done> {
+  await Promise.all(names.map(store.find));
+  const known = await store.findGroup(group);
+  if (known === undefined) {
+    await mayCreate(group);
+    requirePlainGroup(group);
+  }
+  const id = known ?? (await store.addGroup(group));
+  for (const name of names)
+    await store.edit(name, (record) => ({ ...record, groups: [...new Set([...record.groups, id])] }));
+  if (names.length === 0 && known !== undefined) return { done: `the group ${group} exists already` };
+  const created = known === undefined ? `created the group ${group} with the id ${id}` : undefined;
+  const joined = names.length > 0 ? `added ${names.join(', ')} to ${group}` : undefined;
+  return {
+    done: [created, joined].filter(Boolean).join('; '),
+    ...(joined === undefined ? {} : { note: 'It counts from their next login.' }),
+  };
+}
+
+async function leaveGroup(store: AccountStore, { group, names }: RequestTo<'leave-group'>): Promise<Done> {
   const id = await groupId(store, group);
   if (names.length === 0) {
     if (SYSTEM_GROUPS.some((system) => system.id === id)) throw reserved(group);

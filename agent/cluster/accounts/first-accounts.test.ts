@@ -8,7 +8,7 @@ import { createMemoryEtcd } from '../../testing/memory-etcd.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { SSH_KEY } from '../../testing/ssh-key.ts';
 import { registryOf } from '../registry/reduce.ts';
-import { createAccountOrders } from './changes.ts';
+import { createAccountEditor } from './changes.ts';
 import { createFirstAccounts } from './first-accounts.ts';
 import { viewOf } from './view.ts';
 
@@ -34,7 +34,7 @@ function station(t: TestContext) {
       return reconcile(view as never, AbortSignal.timeout(30_000));
     };
   };
-  const change = createAccountOrders({
+  const change = createAccountEditor({
     ...{ etcd, systemAccounts },
     isShared: () => false,
     loginPage: () => 'https://lab.local/hub/login',

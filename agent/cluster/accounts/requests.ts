@@ -13,7 +13,7 @@ const keys = z
 const password = yescryptHash.optional();
 
 /** What an operator wants of the accounts of the cluster. */
-export const accountWish = z.discriminatedUnion('act', [
+export const accountRequest = z.discriminatedUnion('act', [
   z.strictObject({ act: z.literal('add'), name, keys, password, groups: names }),
   z.strictObject({ act: z.literal('add-keys'), name, keys: keys.min(1) }),
   /** `key`: its fingerprint, the beginning of that, or its comment. */
@@ -28,4 +28,4 @@ export const accountWish = z.discriminatedUnion('act', [
   z.strictObject({ act: z.literal('leave-group'), group: name, names }),
 ]);
 
-export type AccountWish = z.infer<typeof accountWish>;
+export type AccountRequest = z.infer<typeof accountRequest>;

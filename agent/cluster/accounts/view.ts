@@ -1,34 +1,31 @@
+import * as z from 'zod';
 import type { Account, Accounts } from '../registry/registry.ts';
-import { type KeyView, viewOfKey } from './keys.ts';
+import { keyView, viewOfKey } from './keys.ts';
 import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
 import { homeOf } from './userdb.ts';
 
 /** An account without its secrets. */
-export interface AccountView {
-  readonly name: string;
+const accountView = z.object({
+  name: z.string(),
   /** Of the account, and of its own group. */
-  readonly id: number;
+  id: z.number(),
   /** It may use sudo. */
-  readonly admin: boolean;
-  readonly disabled: boolean;
+  admin: z.boolean(),
+  disabled: z.boolean(),
   /** Names; its own one is left out. */
-  readonly groups: readonly string[];
-  readonly keys: readonly KeyView[];
+  groups: z.array(z.string()),
+  keys: z.array(keyView),
   /** Whether it has one. */
-  readonly password: boolean;
-  readonly home: string;
-}
+  password: z.boolean(),
+  home: z.string(),
+});
+export type AccountView = z.infer<typeof accountView>;
 
-interface GroupView {
-  readonly name: string;
-  readonly id: number;
-  readonly members: readonly string[];
-}
-
-export interface AccountsView {
-  readonly users: readonly AccountView[];
-  readonly groups: readonly GroupView[];
-}
+export const accountsView = z.object({
+  users: z.array(accountView),
+  groups: z.array(z.object({ name: z.string(), id: z.number(), members: z.array(z.string()) })),
+});
+export type AccountsView = z.infer<typeof accountsView>;
 
 /** @param isShared whether the home directories are those of all nodes. Pure */
 export function viewOf(

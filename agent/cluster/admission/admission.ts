@@ -2,7 +2,7 @@ import { AgentError, expected } from '../../base/errors.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import type { Done } from '../engine/done.ts';
 import type { EtcdClient, Op, OpResult } from '../etcd/types.ts';
-import type { EvictWish } from './requests.ts';
+import type { EvictRequest } from './requests.ts';
 import { countOfTokens, END_TOKENS, endedTokens } from './token-store.ts';
 
 interface AdmissionDeps {
@@ -20,8 +20,8 @@ interface AdmissionDeps {
  * @param node id
  * @throws AgentError `evict.self`; EtcdError without a quorum
  */
-export async function evict(deps: AdmissionDeps, node: string, wish: EvictWish = {}): Promise<Done> {
-  const { name, revokeTokens = false } = wish;
+export async function evict(deps: AdmissionDeps, node: string, request: EvictRequest = {}): Promise<Done> {
+  const { name, revokeTokens = false } = request;
   if (node === deps.self()) {
     throw new AgentError({
       code: 'evict.self',

@@ -1,32 +1,40 @@
-/** What a token may be at most; what takes a wish checks it. */
+import * as z from 'zod';
+
 export const TOKEN_LIMITS = { leastSeconds: 60, mostSeconds: 366 * 86_400, mostUses: 10_000 } as const;
 
-/** Within {@link TOKEN_LIMITS}. */
-export interface TokenWish {
-  readonly ttlSeconds: number;
-  readonly uses: number;
-  readonly note?: string | undefined;
-}
+const { leastSeconds, mostSeconds, mostUses } = TOKEN_LIMITS;
 
-export interface CreatedToken {
-  readonly id: string;
+export const tokenRequest = z.strictObject({
+  ttlSeconds: z
+    .int()
+    .min(leastSeconds, 'expected at least a minute')
+    .max(mostSeconds, 'expected at most a year'),
+  uses: z.int().min(1, 'expected at least 1').max(mostUses, `expected at most ${mostUses}`),
+  note: z.string().max(200, 'expected at most 200 characters').optional(),
+});
+export type TokenRequest = z.infer<typeof tokenRequest>;
+
+export const createdToken = z.object({
+  id: z.string(),
   /** The only time that it is shown: `<id>.<secret>`. */
-  readonly token: string;
+  token: z.string(),
   /** ISO 8601. */
-  readonly expires: string;
-  readonly uses: number;
-}
+  expires: z.string(),
+  uses: z.number(),
+});
+export type CreatedToken = z.infer<typeof createdToken>;
 
-/** A token without anything by which it could be used. */
-export interface TokenView {
-  readonly id: string;
-  readonly expires: string;
-  readonly expired: boolean;
-  readonly usesLeft: number;
-  readonly note: string | undefined;
-}
+/** A token without its secret. */
+export const tokenView = z.object({
+  id: z.string(),
+  expires: z.string(),
+  expired: z.boolean(),
+  usesLeft: z.number(),
+  note: z.string().optional(),
+});
+export type TokenView = z.infer<typeof tokenView>;
 
-export interface EvictWish {
+export interface EvictRequest {
   /** By which it can be readmitted, when nobody else knows it any more. */
   readonly name?: string | undefined;
   /** End every enrolment token in the same transaction. */

@@ -4,7 +4,7 @@ import { parseValue, tokenRecord } from '../../base/records/records.ts';
 import { makeToken, tokenKey, tokenText } from '../../node/identity/tokens.ts';
 import type { Done } from '../engine/done.ts';
 import type { EtcdClient, Op, OpResult } from '../etcd/types.ts';
-import type { CreatedToken, TokenView, TokenWish } from './requests.ts';
+import type { CreatedToken, TokenRequest, TokenView } from './requests.ts';
 
 export type TokenEtcd = Pick<EtcdClient, 'range' | 'txn' | 'grantLease'>;
 
@@ -39,7 +39,7 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
   };
 
   return {
-    async create({ ttlSeconds, uses, note }: TokenWish): Promise<CreatedToken> {
+    async create({ ttlSeconds, uses, note }: TokenRequest): Promise<CreatedToken> {
       await forgetOld();
       const token = makeToken(random);
       const expires = new Date(now().getTime() + ttlSeconds * 1000).toISOString();

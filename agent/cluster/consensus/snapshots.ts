@@ -1,16 +1,18 @@
 import * as path from 'node:path';
+import * as z from 'zod';
 import { clock, files } from '../../base/host.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 
 const KEPT = 5;
 const NAME = /^(\d{8})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)\.db$/;
 
-export interface SnapshotFile {
-  readonly file: string;
+export const snapshotFile = z.object({
+  file: z.string(),
   /** ISO 8601, by the clock as it was then. */
-  readonly takenAt: string;
-  readonly bytes: number;
-}
+  takenAt: z.string(),
+  bytes: z.number(),
+});
+export type SnapshotFile = z.infer<typeof snapshotFile>;
 
 export function snapshotFolder(state: string): string {
   return path.join(state, 'snapshots');

@@ -1,7 +1,10 @@
-/** What came of an operator's order. */
-export interface Done {
+import * as z from 'zod';
+
+/** The result of an operation that changes something. */
+export const doneSchema = z.object({
   /** What was done, one sentence without a full stop. */
-  readonly done: string;
+  done: z.string(),
   /** What the operator should know or do next. */
-  readonly note?: string | undefined;
-}
+  note: z.string().optional(),
+});
+export type Done = z.infer<typeof doneSchema>;

@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import { label } from '../../interface/operations/label.ts';
-import { createImageOrders } from '../../workloads/k3s/images/operations.ts';
+import { listImages, loadImages, removeImages } from '../../workloads/k3s/images/operations.ts';
 import { createAccountStore } from '../accounts/store.ts';
 import { evict, readmit } from '../admission/admission.ts';
 import { createTokenStore } from '../admission/token-store.ts';
 import { beginRotation, readRotation } from '../cluster-key/rotation-records.ts';
 import { createKeep } from '../registry/keep.ts';
-import { createPatientClient, type PatientClient } from './retrying-client.ts';
+import { createRetryingClient, type RetryingClient } from './retrying-client.ts';
 import { startRig } from './testing/rig.ts';
 import { EtcdError } from './types.ts';
 
@@ -21,7 +21,7 @@ const admission = (etcd) => ({ etcd, now, self: () => 'me', forceLeave: async ()
 const TOKEN = { ttlSeconds: 600, uses: 1 };
 
 /** Each prepares with `plain`, runs its command with `etcd`, and checks the answer and the effect. */
-const COMMANDS: Record<string, (etcd: PatientClient, plain: PatientClient) => Promise<void>> = {
+const COMMANDS: Record<string, (etcd: RetryingClient, plain: RetryingClient) => Promise<void>> = {
   async 'user add'(etcd, plain) {
     assert.equal(await createAccountStore(etcd).add('anna', { keys: [], groups: [] }), 20_000);
     assert.equal((await plain.range(KEYS.nextAccountId)).kvs[0]?.value, '20001');
@@ -69,9 +69,9 @@ const COMMANDS: Record<string, (etcd: PatientClient, plain: PatientClient) => Pr
     assert.deepEqual((await readRotation(plain))?.rotation, rotation);
   },
   async 'image remove'(etcd, plain) {
-    await createImageOrders(plain).loadImages('a.tar', { sha256: '0'.repeat(64), bytes: 1 });
-    await createImageOrders(etcd).removeImages('a.tar');
-    assert.deepEqual(await createImageOrders(plain).listImages(), []);
+    await loadImages.handle({ etcd: plain }, { name: 'a.tar', sha256: '0'.repeat(64), bytes: 1 });
+    await removeImages.handle({ etcd }, { name: 'a.tar' });
+    assert.deepEqual(await listImages.handle({ etcd: plain }), { archives: [] });
   },
   async 'home move and k3s snapshot restore'(etcd) {
     assert.equal(await createKeep(etcd)('home', {}, '0'), true);
@@ -79,7 +79,7 @@ const COMMANDS: Record<string, (etcd: PatientClient, plain: PatientClient) => Pr
 };
 
 /** The client, but for its call with this number: that is lost before etcd, after it, or arrives after the next. */
-function losing(plain: PatientClient, number: number, what: string) {
+function losing(plain: RetryingClient, number: number, what: string) {
   let calls = 0;
   let late: (() => Promise<unknown>) | undefined;
   const through =
@@ -114,7 +114,7 @@ test('a command has its effect once and answers as usual, whichever call is lost
         for (let number = 1, struck = true; struck; number += 1) {
           await plain.delete(PREFIX, { prefix: true });
           const lossy = losing(plain, number, what);
-          const etcd = createPatientClient(lossy.client, () => 20_000);
+          const etcd = createRetryingClient(lossy.client, () => 20_000);
           await assert.doesNotReject(command(etcd, plain), `${name}, call ${number}`);
           struck = lossy.struck();
           assert.ok(struck || number > 2, name);
@@ -127,7 +127,7 @@ test('a command has its effect once and answers as usual, whichever call is lost
 
 test('when etcd stays away after a write was sent, the error says that it may have been applied', async () => {
   const gone = { grantLease: async () => ({ id: '1' }), txn: () => Promise.reject(LOST) };
-  const keep = createKeep(createPatientClient(gone, () => 0));
+  const keep = createKeep(createRetryingClient(gone, () => 0));
   await assert.rejects(keep('home', {}, '0'), { code: 'etcd.timeout', message: /may have been applied$/ });
 });
 
@@ -140,6 +140,6 @@ test('a refusal is not retried', async () => {
       throw full;
     },
   };
-  await assert.rejects(createPatientClient(refusing, () => 60_000).put('a', ''), full);
+  await assert.rejects(createRetryingClient(refusing, () => 60_000).put('a', ''), full);
   assert.equal(calls, 1);
 });

@@ -11,16 +11,16 @@ import { isReadOnly } from './requests.ts';
 import { isPassing, outlast } from './retry.ts';
 import { type EtcdClient, EtcdError, type Op, type OpResult, type Txn, type TxnResult } from './types.ts';
 
-export type PatientClient = Pick<EtcdClient, 'range' | 'put' | 'delete' | 'txn' | 'grantLease'>;
+export type RetryingClient = Pick<EtcdClient, 'range' | 'put' | 'delete' | 'txn' | 'grantLease'>;
 
 /** Far longer than a command waits. */
 const RECEIPT_SECONDS = 900;
 const APPLIED = 'applied';
 
 /** @param limitMs how long each call waits for etcd to return */
-export function createPatientClient(client: PatientClient, limitMs: () => number): PatientClient {
+export function createRetryingClient(client: RetryingClient, limitMs: () => number): RetryingClient {
   const again = <T>(call: () => Promise<T>) => outlast(call, limitMs());
-  const patient: PatientClient = {
+  const retrying: RetryingClient = {
     range: (key, options) => again(() => client.range(key, options)),
     put: (key, value, options) => again(() => client.put(key, value, options)),
     delete: (key, options) => again(() => client.delete(key, options)),
@@ -31,10 +31,10 @@ export function createPatientClient(client: PatientClient, limitMs: () => number
       const otherwise = { compare: [], success: txn.failure ?? [] };
       // A late copy fails by its receipt, and would then write the other branch: that one gets a receipt of its own.
       if (!isReadOnly(otherwise)) {
-        const result = await patient.txn({ ...txn, failure: [] });
-        return result.succeeded ? result : { ...(await patient.txn(otherwise)), succeeded: false };
+        const result = await retrying.txn({ ...txn, failure: [] });
+        return result.succeeded ? result : { ...(await retrying.txn(otherwise)), succeeded: false };
       }
-      const { id: lease } = await patient.grantLease(RECEIPT_SECONDS);
+      const { id: lease } = await retrying.grantLease(RECEIPT_SECONDS);
       const isUnapplied = (error: unknown) => isPassing(error) && !error.outcomeUnknown;
       return outlast(() => attempt(txn, lease), limitMs(), isUnapplied);
     },
@@ -76,11 +76,11 @@ export function createPatientClient(client: PatientClient, limitMs: () => number
   async function responseTo(op: Op, revision: string): Promise<OpResult> {
     if (op.kind === 'put') return { kind: 'put' };
     const { kind, key, ...options } = op;
-    const { kvs, more } = await patient.range(key, { ...options, revision: String(BigInt(revision) - 1n) });
+    const { kvs, more } = await retrying.range(key, { ...options, revision: String(BigInt(revision) - 1n) });
     return kind === 'delete' ? { kind, deleted: kvs.length } : { kind, kvs, more };
   }
 
-  return patient;
+  return retrying;
 }
 
 function inDoubt(cause: unknown): never {

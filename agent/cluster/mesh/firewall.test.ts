@@ -5,6 +5,7 @@ import { matchesGolden } from '../../../qemu/golden.ts';
 import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import { portTable } from '../../runtime/contract/ports.ts';
 import type { Workload } from '../../runtime/contract/workload.ts';
+import { WORKLOADS } from '../../workloads/workloads.ts';
 import { renderFirewall } from './firewall.ts';
 
 const FIREWALL = {
@@ -12,7 +13,7 @@ const FIREWALL = {
   ...{ open: ['udp/53', 'tcp/80', 'tcp/80'], mesh_open: ['tcp/5000-5010'] },
 };
 const settings = { ...DEFAULT_SETTINGS, firewall: FIREWALL };
-const RULES = renderFirewall(settings, portTable(settings));
+const RULES = renderFirewall(settings, portTable(settings, WORKLOADS));
 
 test('the rules match the reviewed golden file', async () => {
   await matchesGolden(new URL('./testing/firewall.nft.golden', import.meta.url), RULES);
@@ -40,7 +41,7 @@ test('a workload opens its ports only where its settings allow it, and for its a
 
 test('an adopted machine keeps its own ports, and what is for the mesh alone stays there', () => {
   const asIs = { ...settings, firewall: { ...FIREWALL, lan: 'as-is' as const } };
-  const rules = renderFirewall(asIs, portTable(asIs));
+  const rules = renderFirewall(asIs, portTable(asIs, WORKLOADS));
   assert.match(rules, /hook input priority filter; policy accept;/);
   assert.match(rules, /^\t\tiifname "wg0" drop$/m);
   assert.match(rules, /^\t\tip daddr 10\.42\.0\.0\/16 drop$/m);

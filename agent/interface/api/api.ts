@@ -1,9 +1,12 @@
 import { AgentError, errorAsJson } from '../../base/errors.ts';
 import type { Answer, Handler, Request } from '../../base/host/unix-socket.ts';
-import { type ApiParts, ROUTES, type Route, refusal } from './routes.ts';
+import { type ApiParts, type Route, refusal, VIEW_ROUTES } from './routes.ts';
 
 /** The API, or a part of it, as a function from requests to answers; it never throws. */
-export function createApi(parts: ApiParts, routes: readonly Route[] = ROUTES): Handler {
+export function createApi(
+  parts: ApiParts,
+  routes: readonly Route[] = [...VIEW_ROUTES, ...(parts.operations ?? [])],
+): Handler {
   return async (request) => {
     const here = routes.filter(({ path }) => path === request.path);
     if (here.length === 0) return unknownPath(request, routes);

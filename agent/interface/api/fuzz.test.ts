@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { howMany } from '../../../test/depth.ts';
+import { fakeOperations } from '../../testing/fake-operations.ts';
 import { randomFrom } from '../../testing/random.ts';
-import type { Operations } from '../operations/operations.ts';
 import { createApi } from './api.ts';
-import { ROUTES, type Snapshot } from './routes.ts';
+import { type Snapshot, VIEW_ROUTES } from './routes.ts';
 
 const ROUNDS = howMany(10_000, 100_000, '100,000 fuzz rounds of requests to the agent', 1);
 const PIECES = [
@@ -16,7 +16,8 @@ test(`${ROUNDS} random bodies and queries never cause an internal error`, async 
   const random = randomFrom(1).below;
   const words = (most: number) =>
     Array.from({ length: random(most) }, () => PIECES[random(PIECES.length)]).join('');
-  const operations = new Proxy({} as Operations, { get: () => async () => ({ done: '' }) });
+  const operations = fakeOperations(() => ({ done: '' }));
+  const routes = [...VIEW_ROUTES, ...operations];
   const api = createApi({
     snapshot: () => ({ status: {}, info: {} }) as unknown as Snapshot,
     operations,
@@ -25,7 +26,7 @@ test(`${ROUNDS} random bodies and queries never cause an internal error`, async 
   });
   const { signal } = new AbortController();
   for (let round = 0; round < ROUNDS; round += 1) {
-    const route = ROUTES[random(ROUTES.length)] ?? assert.fail();
+    const route = routes[random(routes.length)] ?? assert.fail();
     const body = Buffer.from(words(24), 'latin1');
     const query = new URLSearchParams({ since: words(4) });
     const { status } = await api({ method: route.method, path: route.path, query, body, signal });

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { AgentError } from '../../base/errors.ts';
 import type { Event } from '../../cluster/events/event.ts';
+import { fakeOperations } from '../../testing/fake-operations.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
-import type { Operations } from '../operations/operations.ts';
 import { ask, listen, order } from './client.ts';
 import type { ApiParts, Snapshot } from './routes.ts';
 import { serveApi } from './server.ts';
 import { parseDuration, parseSince } from './since.ts';
-import { type ClusterView, viewOf } from './view.ts';
+import { viewOf } from './view.ts';
 
 const ALPHA = '4'.repeat(44);
 const BETA = `5${'6'.repeat(43)}`;
@@ -28,47 +28,41 @@ const VIEW = viewOf(
   new Date(0),
 );
 
-/** Operations that record their calls; those not listed here fail as in a cluster without a quorum. */
+/** Operations that record their calls; a rotation fails as in a cluster without a quorum. */
 function recorded() {
   const asked: unknown[] = [];
-  const operations = new Proxy({} as Operations, {
-    get: (_target, name) => async (argument: unknown) => {
-      asked.push([name, argument]);
-      if (name !== 'rotateKey') return { done: String(name) };
-      throw new AgentError({
-        code: 'etcd.no-quorum',
-        exit: 'notDone',
-        message: 'no quorum',
-        evidence: 'voters: 1 of 3',
-        fix: 'start the others',
-      });
-    },
+  const operations = fakeOperations((name, request) => {
+    asked.push([name, request]);
+    if (name !== 'POST /v1/rotate-key') return { done: name };
+    throw new AgentError({
+      code: 'etcd.no-quorum',
+      exit: 'notDone',
+      message: 'no quorum',
+      evidence: 'voters: 1 of 3',
+      fix: 'start the others',
+    });
   });
   return { asked, operations };
 }
 
-async function served(t: TestContext, parts: Partial<ApiParts>, view: ClusterView = VIEW) {
+async function served(t: TestContext, parts: Partial<ApiParts>) {
   const { paths } = makeSandbox(t);
-  const snapshot = { status: { state: 'ready', cluster: { name: 'lab' } }, info: {}, view };
+  const snapshot = { status: { state: 'ready', cluster: { name: 'lab' } }, info: {}, view: VIEW };
   const listener = await serveApi(paths, () => snapshot as unknown as Snapshot, parts);
   t.after(() => listener.close());
   return paths.socket;
 }
 
-test('a command reaches its operation, with the node found by name or id prefix', async (t) => {
+test('a request reaches its operation', async (t) => {
   const { asked, operations } = recorded();
   const socket = await served(t, { operations });
-  await order(socket, '/v1/evict', { node: BETA.slice(0, 5) });
-  await order(socket, '/v1/evict', { node: ALPHA });
-  await order(socket, '/v1/readmit', { node: BETA });
   await order(socket, '/v1/tokens', { ttlSeconds: 3600, uses: 2 });
+  await ask(socket, '/v1/tokens');
   await order(socket, '/v1/leave', {});
   assert.deepEqual(asked, [
-    ['evict', BETA],
-    ['evict', ALPHA],
-    ['readmit', BETA],
-    ['createToken', { ttlSeconds: 3600, uses: 2 }],
-    ['leave', undefined],
+    ['POST /v1/tokens', { ttlSeconds: 3600, uses: 2 }],
+    ['GET /v1/tokens', undefined],
+    ['POST /v1/leave', {}],
   ]);
 });
 
@@ -91,51 +85,6 @@ test('an invalid body is refused before it changes anything', async (t) => {
   assert.deepEqual(asked, []);
 });
 
-test('an unknown node name is refused with a list of the known names', async (t) => {
-  const socket = await served(t, recorded());
-  await assert.rejects(order(socket, '/v1/evict', { node: 'nobody' }), {
-    code: 'node.unknown',
-    exit: 'usage',
-    evidence: new RegExp(BETA),
-  });
-});
-
-test('a name that two nodes share selects the active one; readmit selects the evicted one', async (t) => {
-  const { asked, operations } = recorded();
-  const named = (id: string, status: 'alive' | 'left') => {
-    const [one] = VIEW.members.filter((each) => each.id === id);
-    return { ...(one ?? assert.fail()), name: 'n2', status };
-  };
-  const view = { ...VIEW, members: [named(BETA, 'left'), named(ALPHA, 'alive')] };
-  const socket = await served(t, { operations }, view);
-  await order(socket, '/v1/evict', { node: 'n2' });
-  await order(socket, '/v1/readmit', { node: 'n2' });
-  assert.deepEqual(asked, [
-    ['evict', ALPHA],
-    ['readmit', BETA],
-  ]);
-});
-
-test('an evicted node that all others have forgotten is listed, and readmitted by name', async (t) => {
-  const { asked, operations } = recorded();
-  const registry = {
-    nodes: [],
-    addresses: {},
-    names: {},
-    holders: [],
-    evicted: [BETA],
-    evictedNames: { [BETA]: 'omega' },
-    tokens: [],
-  };
-  const view = viewOf({ registry }, 0, new Date(0));
-  assert.deepEqual(
-    view.members.map(({ name, evicted }) => [name, evicted]),
-    [['omega', true]],
-  );
-  await order(await served(t, { operations }, view), '/v1/readmit', { node: 'omega' });
-  assert.deepEqual(asked, [['readmit', BETA]]);
-});
-
 test('an operation error reaches the client with code, exit code, evidence and fix', async (t) => {
   const socket = await served(t, recorded());
   await assert.rejects(order(socket, '/v1/rotate-key', {}), {
@@ -148,7 +97,7 @@ test('an operation error reaches the client with code, exit code, evidence and f
 
 test('an agent that is not ready says so; status and members return the view', async (t) => {
   const socket = await served(t, {});
-  for (const path of ['/v1/events', '/v1/metrics', '/v1/tokens']) {
+  for (const path of ['/v1/events', '/v1/metrics']) {
     await assert.rejects(ask(socket, path), { code: 'agent.not-ready', message: /this agent has no/ });
   }
   const status = await ask<Record<string, Record<string, unknown>>>(socket, '/v1/status');

@@ -5,13 +5,14 @@ import * as http from 'node:http';
 import * as net from 'node:net';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { fakeOperations } from '../../testing/fake-operations.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
-import type { Operations } from '../operations/operations.ts';
 import { createApi } from './api.ts';
 import { ask, order } from './client.ts';
-import { ROUTES, type Snapshot } from './routes.ts';
+import { type Snapshot, VIEW_ROUTES } from './routes.ts';
 import { serveApi } from './server.ts';
 
+const OPERATIONS = fakeOperations(() => ({ done: '' }));
 const SNAPSHOT = { status: { state: 'waiting' }, info: { version: '1' } } as unknown as Snapshot;
 
 function route(method: string, target: string, snapshot: Snapshot) {
@@ -22,7 +23,7 @@ function route(method: string, target: string, snapshot: Snapshot) {
 
 async function served(t: TestContext) {
   const { paths } = makeSandbox(t);
-  const listener = await serveApi(paths, () => SNAPSHOT, { targets: () => [] });
+  const listener = await serveApi(paths, () => SNAPSHOT, { targets: () => [], operations: OPERATIONS });
   t.after(() => listener.close());
   return paths;
 }
@@ -82,7 +83,9 @@ test('the read-only socket returns the state, accepts no commands, and needs a f
   assert.equal(statSync(path.dirname(statusSocket)).mode & 0o777, 0o700);
   assert.deepEqual(await ask(statusSocket, '/v1/targets'), []);
   const shown = ['/v1/status', '/v1/targets'];
-  for (const { method, path: other } of ROUTES.filter((entry) => !shown.includes(entry.path))) {
+  for (const { method, path: other } of [...VIEW_ROUTES, ...OPERATIONS].filter(
+    (entry) => !shown.includes(entry.path),
+  )) {
     assert.equal((await send(statusSocket, method, other)).status, 404, other);
   }
   for (const method of ['POST', 'PUT', 'DELETE']) {
@@ -150,7 +153,7 @@ test('an agent that fails or is not ready has a different error than another ver
   const failing = async () => {
     throw new TypeError('x is not a function');
   };
-  const operations = { takeSnapshot: failing } as unknown as Operations;
+  const operations = fakeOperations(failing);
   const first = await serveApi(paths, () => SNAPSHOT, { operations });
   await assert.rejects(order(paths.socket, '/v1/snapshots', {}), {
     code: 'agent.internal',
@@ -160,7 +163,7 @@ test('an agent that fails or is not ready has a different error than another ver
   await first.close();
   const second = await serveApi(paths, () => SNAPSHOT);
   t.after(() => second.close());
-  await assert.rejects(ask(paths.socket, '/v1/tokens'), {
+  await assert.rejects(ask(paths.socket, '/v1/metrics'), {
     code: 'agent.not-ready',
     exit: 'notDone',
     fix: /node-agent status/,
@@ -169,7 +172,7 @@ test('an agent that fails or is not ready has a different error than another ver
 
 test('a command that times out may still continue, and is not to be repeated', async (t) => {
   const { paths } = makeSandbox(t);
-  const operations = { takeSnapshot: () => new Promise(() => {}) } as unknown as Operations;
+  const operations = fakeOperations(() => new Promise(() => {}));
   const listener = await serveApi(paths, () => SNAPSHOT, { operations });
   t.after(() => listener.close());
   await assert.rejects(order(paths.socket, '/v1/snapshots', {}, 200), {

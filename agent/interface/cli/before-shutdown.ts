@@ -1,7 +1,7 @@
 import { clock } from '../../base/host.ts';
 import { firstFew } from '../../base/terminal/table.ts';
-import type { Draining } from '../operations/operations.ts';
-import { type Context, type Options, orderAgent, printResult } from './context.ts';
+import { drainSelf } from '../operations/membership.ts';
+import { type Context, call, type Options, printResult } from './context.ts';
 
 const LOOK_MS = 1_000;
 
@@ -13,7 +13,7 @@ const LOOK_MS = 1_000;
 export async function beforeShutdown(context: Context, options: Options): Promise<void> {
   const startMs = clock.monotonicMs();
   for (let told = ''; ; await clock.pause(LOOK_MS)) {
-    const { running, waitSeconds } = await orderAgent<Draining>(context, '/v1/drain', {});
+    const { running, waitSeconds } = await call(context, drainSelf, {});
     const words = firstFew(running);
     if (running.length === 0 || clock.monotonicMs() - startMs >= waitSeconds * 1_000) {
       return printResult(context, options, { running }, () =>

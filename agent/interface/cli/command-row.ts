@@ -1,5 +1,5 @@
 import type { ExitName } from '../../base/errors.ts';
-import type { Context, Options } from './context.ts';
+import type { Context, Options, Removal } from './context.ts';
 
 type Action = (context: Context, options: never, args: readonly string[]) => Promise<Ended>;
 
@@ -16,6 +16,15 @@ export interface CommandRow {
   readonly hidden?: boolean;
   /** Loaded when it is run: `version` must not pay for the daemon. */
   readonly load: () => Promise<Action>;
+}
+
+/** The commands of one feature. It loads none of the feature's code. */
+export interface CommandSet {
+  /** A summary for each name that only groups commands: `token`, `user key`. */
+  readonly groups?: Readonly<Record<string, string>>;
+  readonly rows: readonly CommandRow[];
+  /** Called by `leave`, `evict` and `reset`: start nothing new on the node, and wait for what runs there. */
+  finishWork?(context: Context, removal: Removal): Promise<void>;
 }
 
 /** An exit other than `ok`, for a command that has already printed its result. */

@@ -1,39 +1,71 @@
+import type * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
 import type { Environment, Paths } from '../../base/paths.ts';
 import type { Speaker } from '../../base/terminal/confirm.ts';
+import type { Done } from '../../cluster/engine/done.ts';
+import type { Operation } from '../../runtime/contract/operation.ts';
 import { ask, ORDER_MS, order } from '../api/client.ts';
 import { ANSWER_MS, readLastKnown } from '../api/last-known.ts';
+import type { MemberView } from '../api/view.ts';
 
-/** What every command gets; read once by `main.ts`. */
-export interface Context extends Speaker {
+/** What `main.ts` reads once from the process. */
+export interface Surroundings extends Speaker {
   readonly environment: Environment;
   readonly paths: Paths;
+}
+
+/** What every command gets. */
+export interface Context extends Surroundings {
+  /** Let every workload finish its work on a node that is about to leave the cluster. */
+  finishWork(removal: Removal): Promise<void>;
+}
+
+export interface Removal {
+  readonly node: { readonly id: string; readonly name: string };
+  /** `--wait`, as typed and as a number above 0. */
+  readonly wait: { readonly text: string; readonly ms: number };
+  /** For the users of the workload: `leaving the cluster`. */
+  readonly reason: string;
 }
 
 export interface Options {
   readonly json?: boolean;
 }
 
-/**
- * Ask the running agent, which may take as long as it said that its machine needs.
- *
- * @param moreMs for what the agent first asks the cluster
- * @throws as {@link ask}
- */
-export async function askAgent<T>({ paths }: Pick<Context, 'paths'>, path: string, moreMs = 0): Promise<T> {
-  const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  return ask<T>(paths.socket, path, answerMs + atPace(moreMs, answerMs));
+export interface YesOptions extends Options {
+  readonly yes?: boolean;
 }
 
-/** Have the running agent do something: on a slow machine it takes longer in proportion. @throws as {@link order} */
-export async function orderAgent<T>(
-  { paths }: Pick<Context, 'paths'>,
-  path: string,
-  body: unknown,
-  timeoutMs = ORDER_MS,
-): Promise<T> {
+/**
+ * Read a view of the running agent, which may take as long as it said that its machine needs.
+ *
+ * @throws as {@link ask}
+ */
+export async function askAgent<T>({ paths }: Pick<Context, 'paths'>, path: string): Promise<T> {
   const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  return order<T>(paths.socket, path, body, atPace(timeoutMs, answerMs));
+  return ask<T>(paths.socket, path, answerMs);
+}
+
+/** @throws as {@link ask} */
+export async function askMembers(context: Context): Promise<readonly MemberView[]> {
+  return (await askAgent<{ members: readonly MemberView[] }>(context, '/v1/members')).members;
+}
+
+/** Have the running agent perform an operation: on a slow machine it takes longer in proportion. @throws as {@link ask} */
+export async function call<Request extends z.ZodType, Response extends z.ZodType>(
+  { paths }: Pick<Context, 'paths'>,
+  { method, path, needs, timeoutMs }: Operation<never, Request, Response>,
+  ...[request]: Request extends z.ZodUndefined ? [] : [request: z.input<Request>]
+): Promise<z.output<Response>> {
+  const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
+  const isLocal = method === 'GET' && needs === undefined && timeoutMs === undefined;
+  const limitMs = isLocal ? answerMs : atPace(timeoutMs ?? ORDER_MS, answerMs);
+  return method === 'GET' ? ask(paths.socket, path, limitMs) : order(paths.socket, path, request, limitMs);
+}
+
+/** Print what an operation has done. */
+export function tell(context: Context, options: Options, done: Done): void {
+  printResult(context, options, done, (it) => (it.note === undefined ? it.done : `${it.done}\n${it.note}`));
 }
 
 /** A limit grows with the time that the agent may take for an answer. */

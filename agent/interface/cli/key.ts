@@ -3,9 +3,18 @@ import { processes } from '../../base/host.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
 import { loadKey } from '../../node/identity/key-store.ts';
 import { fingerprint } from '../../node/identity/keys.ts';
-import { type Context, printResult } from './context.ts';
-import type { YesOptions } from './membership.ts';
+import { rotateKey } from '../operations/key.ts';
+import { type Context, call, printResult, tell, type YesOptions } from './context.ts';
 import { warnOfGit } from './out-of-git.ts';
+
+export async function keyRotate(context: Context, options: YesOptions): Promise<void> {
+  await confirm(context, options.yes, {
+    about:
+      'Every live node gets a new cluster key; the cluster keeps running.\nSeeds with the old key stop working: get the new key with node-agent key show.\nAll enrolment tokens are revoked at once: create new ones with node-agent token create after the change.',
+    command: 'node-agent key rotate',
+  });
+  tell(context, options, await call(context, rotateKey, {}));
+}
 
 /**
  * Print the cluster key, for a seed. Read from the disk: it never crosses the socket.

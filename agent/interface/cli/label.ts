@@ -1,10 +1,8 @@
 import { type LabelChanges, labelChangesSchema } from '../../base/config/labels.ts';
 import { AgentError } from '../../base/errors.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import type { MemberView } from '../api/view.ts';
-import { wordsFor } from '../operations/label.ts';
-import { askAgent, type Context, type Options, printResult } from './context.ts';
-import { send } from './membership.ts';
+import { changeLabels, wordsFor } from '../operations/label.ts';
+import { askMembers, type Context, call, type Options, printResult, tell } from './context.ts';
 
 interface LabelOptions extends Options {
   readonly reset?: boolean;
@@ -16,8 +14,7 @@ export async function label(
   options: LabelOptions,
   [node = '', ...words]: readonly string[],
 ): Promise<void> {
-  const { members } = await askAgent<{ members: readonly MemberView[] }>(context, '/v1/members');
-  const { id, name, labels } = findMember(members, node);
+  const { id, name, labels } = findMember(await askMembers(context), node);
   if (words.length === 0 && !options.reset) {
     printResult(context, options, { id, name, labels }, (it) =>
       Object.keys(it.labels).length === 0 ? `${it.name} has no labels` : wordsFor(it.labels),
@@ -25,7 +22,11 @@ export async function label(
     return;
   }
   const reset = options.reset ? { reset: true } : {};
-  await send(context, options, '/v1/labels', { node: id, changes: changesIn(words), ...reset });
+  tell(
+    context,
+    options,
+    await call(context, changeLabels, { node: id, changes: changesIn(words), ...reset }),
+  );
 }
 
 function changesIn(words: readonly string[]): LabelChanges {

@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { AgentError, exitCodeOf } from '../../base/errors.ts';
 import { unixSocket } from '../../base/host.ts';
 import type { Status } from '../../node/status/status.ts';
+import { COMMANDS } from '../../program/commands.ts';
 import { makeSandbox, type Sandbox } from '../../testing/sandbox.ts';
 import { IDS, sampleSnapshot } from '../../testing/snapshot.ts';
 import { readLastKnown, writeLastKnown } from '../api/last-known.ts';
@@ -28,7 +29,7 @@ const DOCUMENT = statusDocument(NODE, viewOf(sampleSnapshot(), 100_000, new Date
 
 async function call({ environment, paths }: Sandbox, ...argv: string[]) {
   const said = { stdout: '', stderr: '' };
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     environment,
     paths,
     print: (stream, text) => {

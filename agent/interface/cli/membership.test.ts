@@ -3,11 +3,12 @@ import { existsSync } from 'node:fs';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { AgentError } from '../../base/errors.ts';
-import type { EvictWish, TokenView } from '../../cluster/admission/requests.ts';
+import type { EvictRequest, TokenView } from '../../cluster/admission/requests.ts';
+import { COMMANDS } from '../../program/commands.ts';
+import { fakeOperations } from '../../testing/fake-operations.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import type { Snapshot } from '../api/routes.ts';
 import { serveApi } from '../api/server.ts';
-import type { LabelWish, MoveTarget, Operations } from '../operations/operations.ts';
 import { createProgram } from './program.ts';
 
 const [OLD, NEW] = ['A'.repeat(43), 'B'.repeat(43)];
@@ -31,37 +32,34 @@ const LIVE: readonly TokenView[] = [
 async function station(t: TestContext, answer: string | undefined = undefined, tokens = TOKENS) {
   const { environment, paths, put } = makeSandbox(t);
   const asked: unknown[] = [];
-  const wishes: (EvictWish | undefined)[] = [];
+  const wishes: (EvictRequest | undefined)[] = [];
   const running = [{ job: '17', user: 'alice', state: 'RUNNING', name: 'nap' }];
-  const operations = {
-    leave: async () => asked.push('leave') && { done: 'left', note: 'come back soon' },
-    reset: async () => asked.push('reset') && { done: 'forgotten' },
-    join: async (address: string) => asked.push(address) && { done: `asks ${address}` },
-    forgetJoin: async (address: string) => ({ done: `forgets ${address}` }),
-    recover: async (wish: { snapshot?: string }) =>
+  const handlers = {
+    'POST /v1/leave': () => asked.push('leave') && { done: 'left', note: 'come back soon' },
+    'POST /v1/reset': () => asked.push('reset') && { done: 'forgotten' },
+    'POST /v1/join': ({ address }) => asked.push(address) && { done: `asks ${address}` },
+    'POST /v1/join/forget': ({ address }) => ({ done: `forgets ${address}` }),
+    'POST /v1/recover': (wish) =>
       asked.push(wish) && { done: `begun from ${path.basename(wish.snapshot ?? 'the newest')}` },
-    revokeToken: async (id: string) => asked.push(id) && { done: 'revoked' },
-    evict: async (id: string, wish?: EvictWish) => asked.push(id) && wishes.push(wish) && { done: 'evicted' },
-    label: async (id: string, { changes, reset }: LabelWish) =>
-      asked.push({ id, changes, reset }) && { done: 'labelled' },
-    restoreOlder: async (role: string) => asked.push([role]) && { done: 'allowed' },
-    moveRole: async (role: string, { id, name, status }: MoveTarget) =>
-      asked.push([role, id, name, status]) && { done: 'moved' },
-    drainNode: async (node: string, reason: string) => asked.push([node, reason]) && { done: 'drained' },
-    drain: async () => ({ running: ['job 17', 'pod lab/web'], waitSeconds: 1 }),
-    jobsOn: async () => running.splice(0, 1),
-    lostJobs: async () => [
-      { was: '17', at: '2026-01-01T00:00:00Z', user: 20001, name: 'nap', now: '10018' },
-      { was: '18', at: '2026-01-01T00:00:00Z', reason: 'not saved in time' },
-    ],
-    listTokens: async () => tokens,
-    createToken: async (wish: { uses: number }) => ({
-      id: 'a',
-      token: 'a.b',
-      expires: 'soon',
-      uses: wish.uses,
+    'POST /v1/tokens/revoke': ({ id }) => asked.push(id) && { done: 'revoked' },
+    'POST /v1/evict': ({ node, ...wish }) => asked.push(node) && wishes.push(wish) && { done: 'evicted' },
+    'POST /v1/labels': ({ node, changes, reset }) =>
+      asked.push({ id: node, changes, reset }) && { done: 'labelled' },
+    'POST /v1/roles/restore-older': ({ role }) => asked.push([role]) && { done: 'allowed' },
+    'POST /v1/roles/move': ({ role, node }) => asked.push([role, node]) && { done: 'moved' },
+    'POST /v1/slurm/drain': ({ node, reason }) => asked.push([node, reason]) && { done: 'drained' },
+    'POST /v1/drain': () => ({ running: ['job 17', 'pod lab/web'], waitSeconds: 1 }),
+    'POST /v1/slurm/jobs': () => ({ jobs: running.splice(0, 1) }),
+    'GET /v1/slurm/lost': () => ({
+      jobs: [
+        { was: '17', at: '2026-01-01T00:00:00Z', user: 20001, name: 'nap', now: '10018' },
+        { was: '18', at: '2026-01-01T00:00:00Z', reason: 'not saved in time' },
+      ],
     }),
-  } as unknown as Operations;
+    'GET /v1/tokens': () => ({ tokens }),
+    'POST /v1/tokens': ({ uses }) => ({ id: 'a', token: 'a.b', expires: 'soon', uses }),
+  };
+  const operations = fakeOperations((name, request) => handlers[name](request));
   const listener = await serveApi(
     paths,
     () => ({ status: {}, info: {}, view: { members: MEMBERS } }) as unknown as Snapshot,
@@ -77,7 +75,7 @@ async function station(t: TestContext, answer: string | undefined = undefined, t
   );
   t.after(() => listener.close());
   let out = '';
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     environment,
     paths,
     // The reader stops after the first line: an agent is followed without end.
@@ -147,7 +145,7 @@ test('evict lists valid tokens and offers to revoke them; scripts use a flag', a
   const text = await yes.run('evict', 'n2');
   assert.match(text, /^Valid enrolment tokens [\s\S]*\nlive /m);
   assert.doesNotMatch(text, /\n(over|used) /);
-  assert.deepEqual(yes.wishes, [{ name: 'n2', revokeTokens: true }]);
+  assert.deepEqual(yes.wishes, [{ revokeTokens: true }]);
   await yes.run('evict', 'n2', '--yes');
   await yes.run('evict', 'n2', '--yes', '--revoke-tokens');
   assert.deepEqual(
@@ -232,15 +230,24 @@ test('label shows the labels of a node, and changes them only by valid changes',
   ]);
 });
 
-test('role move resolves the node, and the agent checks the role', async (t) => {
+test('role move sends the role and the node, which the agent checks', async (t) => {
   const { run, asked } = await station(t);
-  await assert.rejects(run('role', 'move', 'page', 'n9'), { code: 'node.unknown', exit: 'usage' });
   assert.equal(await run('role', 'move', 'page', 'n2'), 'moved\n');
   await run('role', 'move', 'p'.repeat(40), NEW);
   assert.deepEqual(asked, [
-    ['page', NEW, 'n2', 'alive'],
-    ['p'.repeat(40), NEW, 'n2', 'alive'],
+    ['page', 'n2'],
+    ['p'.repeat(40), NEW],
   ]);
+});
+
+test('evict --wait drains the node and waits for its jobs; a wrong time is refused first', async (t) => {
+  const { run, asked } = await station(t);
+  await assert.rejects(run('evict', 'n2', '--wait', 'long'), { code: 'usage', message: /--wait/ });
+  assert.equal(
+    await run('evict', 'n2', '--yes', '--wait', '1m'),
+    'waiting for jobs on n2: 17 (nap, alice)\nevicted\n',
+  );
+  assert.deepEqual(asked, [[NEW, 'to be evicted'], NEW]);
 });
 
 test('role restore loses no changes without --older', async (t) => {

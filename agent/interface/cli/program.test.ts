@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { AgentError, EXIT_CODES, exitCodeOf } from '../../base/errors.ts';
+import { COMMANDS, describeProgram } from '../../program/commands.ts';
 import { makeSandbox, type Sandbox } from '../../testing/sandbox.ts';
-import { COMMANDS } from './commands.ts';
 import { createProgram } from './program.ts';
 
 async function call(
@@ -10,7 +10,7 @@ async function call(
   ...argv: string[]
 ): Promise<{ code: number; out: string; error?: AgentError }> {
   let out = '';
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     environment,
     paths,
     print: (_stream, text) => {
@@ -86,7 +86,7 @@ test('a command without its subcommand lists them, and a mistake names the right
 
 test('each help has examples and every exit code', async (t) => {
   const sandbox = makeSandbox(t);
-  for (const { name } of COMMANDS) {
+  for (const { name } of COMMANDS.flatMap(({ rows }) => rows)) {
     const { code, out } = await call(sandbox, ...name.split(' '), '--help');
     assert.equal(code, 0);
     assert.match(out, /Examples:\n/);
@@ -94,4 +94,13 @@ test('each help has examples and every exit code', async (t) => {
       assert.ok(out.includes(row.meaning), `${name}: ${row.meaning}`);
   }
   assert.match((await call(sandbox)).out, /init[\s\S]*start[\s\S]*status[\s\S]*info[\s\S]*version/);
+});
+
+test('each group of commands has a summary', () => {
+  const below = (command) => command.commands.flatMap((inner) => [inner, ...below(inner)]);
+  const silent = below(describeProgram()).filter((command) => command.description() === '');
+  assert.deepEqual(
+    silent.map((command) => command.name()),
+    [],
+  );
 });

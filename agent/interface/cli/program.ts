@@ -1,13 +1,22 @@
 import { Command, CommanderError } from 'commander';
 import { AgentError, EXIT_CODES, type ExitName } from '../../base/errors.ts';
 import { FULL_VERSION } from '../../base/version.ts';
-import type { CommandRow, Run } from './command-row.ts';
-import { COMMANDS } from './commands.ts';
+import type { CommandRow, CommandSet, Run } from './command-row.ts';
 import { completionRow } from './completion.ts';
-import type { Context, Options } from './context.ts';
+import type { Context, Options, Surroundings } from './context.ts';
 
 /** The program with all its commands. Parsing a command line runs one. */
-export function makeProgram(context: Context, ended: (as: ExitName) => void): Command {
+export function makeProgram(
+  sets: readonly CommandSet[],
+  surroundings: Surroundings,
+  ended: (as: ExitName) => void,
+): Command {
+  const context: Context = {
+    ...surroundings,
+    async finishWork(removal) {
+      for (const set of sets) await set.finishWork?.(context, removal);
+    },
+  };
   const program = new Command('node-agent')
     .description('The agent of a Cluster-OS node.')
     .exitOverride()
@@ -15,19 +24,19 @@ export function makeProgram(context: Context, ended: (as: ExitName) => void): Co
     .helpCommand(false)
     .version(FULL_VERSION, '-V, --version', 'print the version; the command version shows more')
     .addHelpText('after', `\n${exitCodeHelp()}`);
-  for (const row of [...COMMANDS, completionRow(program)]) addCommand(program, row, context, ended);
+  for (const { groups = {}, rows } of [...sets, { rows: [completionRow(program)] }]) {
+    for (const row of rows) addCommand(parentOf(program, row, groups), row, context, ended);
+  }
   return program;
 }
 
-/** The program for those who only read its commands. */
-export function describeProgram(): Command {
-  return makeProgram({} as Context, () => {});
-}
-
 /** The command line. @returns a function from the arguments to the exit code; it throws what went wrong */
-export function createProgram(context: Context): (argv: readonly string[]) => Promise<number> {
+export function createProgram(
+  sets: readonly CommandSet[],
+  surroundings: Surroundings,
+): (argv: readonly string[]) => Promise<number> {
   let exit: ExitName = 'ok';
-  const program = makeProgram(context, (as) => {
+  const program = makeProgram(sets, surroundings, (as) => {
     exit = as;
   });
   return async (argv) => {
@@ -38,20 +47,17 @@ export function createProgram(context: Context): (argv: readonly string[]) => Pr
     } catch (error) {
       if (!(error instanceof CommanderError)) throw error;
       if (error.exitCode === 0) return EXIT_CODES.ok.code;
-      throw usageError(error, argv);
+      throw usageError(
+        error,
+        argv,
+        sets.flatMap(({ rows }) => rows.map(({ name }) => name)),
+      );
     }
   };
 }
 
-function addCommand(
-  program: Command,
-  row: CommandRow,
-  context: Context,
-  ended: (as: ExitName) => void,
-): void {
-  const words = row.name.split(' ');
-  const last = words.pop() ?? row.name;
-  const parent = words.reduce((above, _word, at) => groupOf(above, words.slice(0, at + 1)), program);
+function addCommand(parent: Command, row: CommandRow, context: Context, ended: (as: ExitName) => void): void {
+  const last = row.name.split(' ').at(-1) ?? row.name;
   const command = parent
     .command(row.args === undefined ? last : `${last} ${row.args}`, { hidden: row.hidden ?? false })
     .description(row.summary)
@@ -69,15 +75,13 @@ function addCommand(
 }
 
 /** `token` and `user key` are only names for what stands below them. */
-function groupOf(parent: Command, words: readonly string[]): Command {
-  const word = words.at(-1) ?? '';
-  const known = parent.commands.find((command) => command.name() === word);
-  if (known !== undefined) return known;
-  return parent.command(word).description(namesBelow(words).join(', ')).helpCommand(false);
-}
-
-function namesBelow(words: readonly string[]): string[] {
-  return COMMANDS.map(({ name }) => name).filter((name) => name.startsWith(`${words.join(' ')} `));
+function parentOf(program: Command, { name }: CommandRow, groups: Readonly<Record<string, string>>): Command {
+  const words = name.split(' ').slice(0, -1);
+  return words.reduce((parent, word, at) => {
+    const known = parent.commands.find((command) => command.name() === word);
+    const summary = groups[words.slice(0, at + 1).join(' ')] ?? '';
+    return known ?? parent.command(word).description(summary).helpCommand(false);
+  }, program);
 }
 
 function exitCodeHelp(): string {
@@ -88,12 +92,12 @@ function exitCodeHelp(): string {
 }
 
 /** The mistake, and the help of the intended command, as far as it is known. */
-function usageError(error: CommanderError, argv: readonly string[]): AgentError {
+function usageError(error: CommanderError, argv: readonly string[], names: readonly string[]): AgentError {
+  const namesBelow = (words: readonly string[]) =>
+    names.filter((name) => name.startsWith(`${words.join(' ')} `));
   const typed = [3, 2, 1].map((count) => argv.slice(0, count));
   const group = typed.find((words) => namesBelow(words).length > 0) ?? [];
-  const meant = typed
-    .map((words) => words.join(' '))
-    .find((words) => COMMANDS.some(({ name }) => name === words));
+  const meant = typed.map((words) => words.join(' ')).find((words) => names.includes(words));
   const help = ['node-agent', meant ?? group.join(' '), '--help'].filter(Boolean).join(' ');
   return new AgentError({
     code: 'usage',

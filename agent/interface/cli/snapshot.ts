@@ -1,17 +1,18 @@
 import * as path from 'node:path';
+import type * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
 import { fileStream, files } from '../../base/host.ts';
 import { table } from '../../base/terminal/table.ts';
-import type { SnapshotView } from '../operations/operations.ts';
-import { askAgent, type Context, type Options, orderAgent, printResult } from './context.ts';
+import type { snapshotFile } from '../../cluster/consensus/snapshots.ts';
+import type { emptyRequest, Operation } from '../../runtime/contract/operation.ts';
+import { type snapshotList as listSchema, listSnapshots, takeSnapshot } from '../operations/recovery.ts';
+import { type Context, call, type Options, printResult } from './context.ts';
 import { warnOfGit } from './out-of-git.ts';
-
-/** A large database takes minutes. */
-const LONG_MS = 300_000;
 
 /** Of which database, and how people call it. */
 export interface Source {
-  readonly route: string;
+  readonly take: Operation<never, typeof emptyRequest, typeof snapshotFile>;
+  readonly list: Operation<never, z.ZodUndefined, typeof listSchema>;
   /** `the cluster's data`. */
   readonly data: string;
   readonly secrets: string;
@@ -22,7 +23,8 @@ export interface Source {
 }
 
 const CLUSTER: Source = {
-  route: '/v1/snapshots',
+  take: takeSnapshot,
+  list: listSnapshots,
   data: "the cluster's data",
   secrets: 'all data of etcd, including secrets',
   command: 'node-agent snapshot',
@@ -41,10 +43,10 @@ export async function snapshotList(context: Context, options: Options) {
 /**
  * The agent writes the snapshot to its own folder, the only one that it can write; this command copies it from there.
  *
- * @throws AgentError `snapshot.exists`, and as {@link order}
+ * @throws AgentError `snapshot.exists`, and as {@link call}
  */
 export async function saveFrom(
-  { route, data, secrets, command, restore }: Source,
+  { take, data, secrets, command, restore }: Source,
   context: Context,
   options: Options,
   [name = '']: readonly string[],
@@ -58,7 +60,7 @@ export async function saveFrom(
       fix: `name a new file: ${command} save FILE`,
     });
   }
-  const taken = await orderAgent<SnapshotView>(context, route, {}, LONG_MS);
+  const taken = await call(context, take, {});
   await fileStream.copyDurable(taken.file, to);
   printResult(
     context,
@@ -70,8 +72,8 @@ It contains ${secrets}. To restore it: ${restore}`,
   await warnOfGit(context, to);
 }
 
-export async function listFrom({ route, none }: Source, context: Context, options: Options): Promise<void> {
-  const document = await askAgent<{ snapshots: readonly SnapshotView[] }>(context, route);
+export async function listFrom({ list, none }: Source, context: Context, options: Options): Promise<void> {
+  const document = await call(context, list);
   printResult(context, options, document, ({ snapshots }) =>
     snapshots.length === 0
       ? none

@@ -1,11 +1,10 @@
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { table } from '../../base/terminal/table.ts';
-import { type CreatedToken, TOKEN_LIMITS, type TokenView } from '../../cluster/admission/requests.ts';
-import type { Done } from '../../cluster/engine/done.ts';
-import { ORDER_MS } from '../api/client.ts';
+import { TOKEN_LIMITS, type TokenView } from '../../cluster/admission/requests.ts';
 import { parseDuration } from '../api/since.ts';
-import { askAgent, type Context, type Options, orderAgent, printResult } from './context.ts';
+import { createToken, listTokens, revokeToken } from '../operations/tokens.ts';
+import { type Context, call, type Options, printResult } from './context.ts';
 import { warnOfGit } from './out-of-git.ts';
 
 interface TokenOptions extends Options {
@@ -23,12 +22,12 @@ export async function tokenCreate(context: Context, options: TokenOptions): Prom
       fix: '--uses 1',
     });
   }
-  const wish = {
+  const request = {
     ttlSeconds: lifetime(options.ttl),
     uses: Number(options.uses),
     ...(options.note === undefined ? {} : { note: options.note }),
   };
-  const created = await orderAgent<CreatedToken>(context, '/v1/tokens', wish);
+  const created = await call(context, createToken, request);
   printResult(
     context,
     options,
@@ -54,7 +53,7 @@ function lifetime(text: string): number {
 }
 
 export async function tokenList(context: Context, options: Options): Promise<void> {
-  const document = await askAgent<{ tokens: readonly TokenView[] }>(context, '/v1/tokens', ORDER_MS);
+  const document = await call(context, listTokens);
   printResult(context, options, document, ({ tokens }) =>
     tokens.length === 0 ? 'no tokens' : tokenTable(tokens, clock.wallClock()).join('\n'),
   );
@@ -66,7 +65,7 @@ export async function tokenRevoke(
   [id = '']: readonly string[],
 ): Promise<void> {
   // People paste the whole token, but its secret must not cross the socket.
-  const done = await orderAgent<Done>(context, '/v1/tokens/revoke', { id: id.split('.')[0] });
+  const done = await call(context, revokeToken, { id: id.split('.')[0] ?? '' });
   printResult(context, options, done, (it) => it.done);
 }
 

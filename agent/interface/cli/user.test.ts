@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { AccountWish } from '../../cluster/accounts/requests.ts';
+import type { AccountRequest } from '../../cluster/accounts/requests.ts';
 import { viewOf } from '../../cluster/accounts/view.ts';
+import { COMMANDS } from '../../program/commands.ts';
+import { fakeOperations } from '../../testing/fake-operations.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { SSH_KEY } from '../../testing/ssh-key.ts';
 import type { Snapshot } from '../api/routes.ts';
 import { serveApi } from '../api/server.ts';
-import type { Operations } from '../operations/operations.ts';
 import { createProgram } from './program.ts';
 
 const ACCOUNTS = {
@@ -20,15 +21,14 @@ const ACCOUNTS = {
 /** An agent that only records its requests, and the command line before it. */
 async function station(t: TestContext) {
   const { environment, paths, put } = makeSandbox(t);
-  const wishes: AccountWish[] = [];
-  const operations = {
-    listAccounts: async () => viewOf(ACCOUNTS, false),
-    changeAccounts: async (wish: AccountWish) => wishes.push(wish) && { done: 'changed' },
-  } as unknown as Operations;
+  const wishes: AccountRequest[] = [];
+  const operations = fakeOperations((name, wish: AccountRequest) =>
+    name === 'GET /v1/accounts' ? viewOf(ACCOUNTS, false) : wishes.push(wish) && { done: 'changed' },
+  );
   const listener = await serveApi(paths, () => ({}) as unknown as Snapshot, { operations });
   t.after(() => listener.close());
   let out = '';
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     ...{ environment, paths },
     print: (_stream, text) => {
       out += text;

@@ -5,10 +5,10 @@ import { confirm } from '../../base/terminal/confirm.ts';
 import { table } from '../../base/terminal/table.ts';
 import { unknownAccount } from '../../cluster/accounts/names.ts';
 import { hashPassword } from '../../cluster/accounts/password.ts';
-import { type AccountWish, MOST_LINK_HOURS } from '../../cluster/accounts/requests.ts';
-import type { AccountsView, AccountView } from '../../cluster/accounts/view.ts';
-import { askAgent, type Context, type Options, printResult, rows } from './context.ts';
-import { send, type YesOptions } from './membership.ts';
+import { type AccountRequest, MOST_LINK_HOURS } from '../../cluster/accounts/requests.ts';
+import type { AccountView } from '../../cluster/accounts/view.ts';
+import { changeAccount, listAccounts } from '../operations/accounts.ts';
+import { type Context, call, type Options, printResult, rows, tell, type YesOptions } from './context.ts';
 
 interface AddOptions extends Options {
   readonly sshKey?: string;
@@ -31,7 +31,7 @@ export async function userAdd(context: Context, options: AddOptions, [name = '']
 }
 
 export async function userList(context: Context, options: Options): Promise<void> {
-  const { users } = await accounts(context);
+  const { users } = await call(context, listAccounts);
   printResult(context, options, { users }, () =>
     users.length === 0
       ? 'no accounts; create one: node-agent user add NAME --ssh-key FILE'
@@ -57,7 +57,7 @@ function loginOf({ disabled, keys, password }: AccountView): string {
 }
 
 export async function userShow(context: Context, options: Options, [name = '']: Names): Promise<void> {
-  const user = (await accounts(context)).users.find((account) => account.name === name);
+  const user = (await call(context, listAccounts)).users.find((account) => account.name === name);
   if (user === undefined) throw unknownAccount(name);
   printResult(context, options, user, () => {
     const keys = user.keys.map(
@@ -148,7 +148,7 @@ export async function userGroupRemove(
 }
 
 export async function userGroupList(context: Context, options: Options): Promise<void> {
-  const { groups } = await accounts(context);
+  const { groups } = await call(context, listAccounts);
   printResult(context, options, { groups }, () =>
     table(
       ['GROUP', 'ID', 'MEMBERS'],
@@ -157,12 +157,8 @@ export async function userGroupList(context: Context, options: Options): Promise
   );
 }
 
-function accounts(context: Context): Promise<AccountsView> {
-  return askAgent<AccountsView>(context, '/v1/accounts');
-}
-
-async function change(context: Context, options: Options, wish: AccountWish): Promise<void> {
-  await send(context, options, '/v1/accounts', wish);
+async function change(context: Context, options: Options, request: AccountRequest): Promise<void> {
+  tell(context, options, await call(context, changeAccount, request));
 }
 
 /** It goes to the agent only as a hash. */

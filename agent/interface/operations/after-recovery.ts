@@ -9,7 +9,7 @@ import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { readRegistry } from '../../cluster/registry/read.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { wireguardKeys } from '../../node/identity/keys.ts';
-import { recipientsOf } from './create.ts';
+import { recipientsOf } from './key.ts';
 
 interface RecoveredDeps {
   readonly state: string;

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import {
   type LabelChanges,
   labelChangesSchema,
@@ -7,13 +8,35 @@ import {
 import { AgentError } from '../../base/errors.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import { isForNewer, jsonIn, labelsRecord, parseValue } from '../../base/records/records.ts';
-import type { Done } from '../../cluster/engine/done.ts';
+import { type Done, doneSchema } from '../../cluster/engine/done.ts';
 import { changeValue } from '../../cluster/etcd/change.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
-import type { LabelWish } from './operations.ts';
+import { findMember } from '../../cluster/registry/find-node.ts';
+import { defineOperation, nodeRequest, type OperationContext } from '../../runtime/contract/operation.ts';
 
 /** Two operators at once: each sees what the other did. */
 const ATTEMPTS = 5;
+
+interface LabelRequest {
+  /** For the answer. */
+  readonly name: string;
+  readonly changes: LabelChanges;
+  /** First discard the earlier changes. */
+  readonly reset?: boolean | undefined;
+}
+
+export const changeLabels = defineOperation({
+  method: 'POST',
+  path: '/v1/labels',
+  summary: "override the labels in a node's settings",
+  request: nodeRequest.extend({ changes: labelChangesSchema.default({}), reset: z.boolean().optional() }),
+  response: doneSchema,
+  needs: ['quorum'],
+  async handle({ etcd, members }: OperationContext, { node, changes, reset }) {
+    const { id, name } = findMember(members(), node);
+    return label(etcd, id, { name, changes, reset });
+  },
+});
 
 /**
  * Override labels of a node's settings. The node may be off: it reads the changes from etcd when it starts.
@@ -24,7 +47,7 @@ const ATTEMPTS = 5;
 export async function label(
   etcd: Pick<EtcdClient, 'range' | 'txn'>,
   node: string,
-  { name, changes, reset = false }: LabelWish,
+  { name, changes, reset = false }: LabelRequest,
 ): Promise<Done> {
   let after: LabelChanges = {};
   const next = (value: string | undefined) => {

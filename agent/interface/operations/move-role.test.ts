@@ -24,7 +24,7 @@ async function station(...happens: ((etcd: ReturnType<typeof createMemoryEtcd>) 
   };
   return {
     etcd,
-    move: (status = 'alive') => moveRole({ etcd, clock }, 'page', { ...TARGET, status }),
+    move: (status = 'alive') => moveRole({ etcd, clock, roles: ['page'] }, 'page', { ...TARGET, status }),
     isGone: async () => (await etcd.range(KEY)).kvs.length === 0,
   };
 }
@@ -94,7 +94,7 @@ test('a second move and an unknown role are refused; a move to the holder does n
   await etcd.put(KEYS.role('page'), heldBy(THERE));
   assert.match((await move()).done, /already$/);
   const clock = { monotonicMs: () => 0, pause: async () => {} };
-  await assert.rejects(moveRole({ etcd, clock }, 'pgae', { ...TARGET, status: 'alive' }), {
+  await assert.rejects(moveRole({ etcd, clock, roles: ['page'] }, 'pgae', { ...TARGET, status: 'alive' }), {
     code: 'role.unknown',
     fix: /page/,
   });

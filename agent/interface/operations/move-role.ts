@@ -4,16 +4,16 @@ import type { Done } from '../../cluster/engine/done.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { registryOf } from '../../cluster/registry/reduce.ts';
 import type { Holder, Move } from '../../cluster/registry/registry.ts';
+import type { Member } from '../../runtime/contract/operation.ts';
 import { isLater } from '../../runtime/roles/plan.ts';
-import { ROLES } from '../../workloads/workloads.ts';
-import type { MoveTarget } from './operations.ts';
 
 interface MoveDeps {
+  readonly roles: readonly string[];
   readonly etcd: Pick<EtcdClient, 'range' | 'txn' | 'grantLease'>;
   readonly clock: { monotonicMs(): number; pause(ms: number): Promise<void> };
 }
 
-/** Of the wish, should nobody be left to take it back. */
+/** Of the request, should nobody be left to take it back. */
 const LEASE_SECONDS = 180;
 /** An orderly stop on the slowest machines, and a start. */
 const LIMIT_MS = 120_000;
@@ -27,11 +27,11 @@ const LOOK_MS = 250;
  *   without a quorum
  */
 export async function moveRole(
-  { etcd, clock }: MoveDeps,
+  { etcd, clock, roles }: MoveDeps,
   role: string,
-  { id: node, name, status }: MoveTarget,
+  { id: node, name, status }: Member,
 ): Promise<Done> {
-  if (!ROLES.some((one) => one.name === role)) throw unknown(role);
+  if (!roles.includes(role)) throw unknown(role, roles);
   const before = await holderOf(etcd, role);
   if (before?.id === node) return { done: `${name} holds the role ${role} already` };
   if (status !== 'alive') throw absent(role, name, status);
@@ -87,12 +87,12 @@ async function holderOf(etcd: Pick<EtcdClient, 'range'>, role: string): Promise<
   return registryOf((await etcd.range(KEYS.role(role))).kvs).registry.holders[0];
 }
 
-function unknown(role: string): AgentError {
+function unknown(role: string, roles: readonly string[]): AgentError {
   return new AgentError({
     code: 'role.unknown',
     exit: 'usage',
     message: `there is no role ${JSON.stringify(role.slice(0, 40))}`,
-    fix: `name one of these: ${ROLES.map((one) => one.name).join(', ')}`,
+    fix: `name one of these: ${roles.join(', ')}`,
   });
 }
 

@@ -1,4 +1,5 @@
 // needs: loops
+
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { needsLoops } from '../../../build/flash/testing/sticks.ts';
 import { AgentError } from '../../base/errors.ts';
 import { unfinishedMark } from '../../base/media/write.ts';
 import { createProgram } from '../../interface/cli/program.ts';
+import { COMMANDS } from '../../program/commands.ts';
 import { makeSandbox, type Sandbox } from '../../testing/sandbox.ts';
 import { type Loop, liveFolder, loopDisk, sparseFile, type Undo, undoing } from './testing/system.ts';
 
@@ -34,7 +36,7 @@ async function install(
 ): Promise<Ran> {
   let [out, shown] = ['', ''];
   const typed = [...(options.typed ?? [])];
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     environment,
     paths,
     print: (stream, text) => {

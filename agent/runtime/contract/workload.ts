@@ -1,3 +1,4 @@
+import type { OwnRange } from '../../../settings/ranges.ts';
 import type { Port } from '../../base/config/ports.ts';
 import type { Settings } from '../../base/config/settings.ts';
 import type { WorkloadName } from '../../base/config/workloads.ts';
@@ -6,6 +7,7 @@ import type { FoundCondition, View } from '../../cluster/engine/controller.ts';
 import type { UnitSpec, Units } from '../../cluster/engine/units.ts';
 import type { RoleReport } from '../../cluster/registry/registry.ts';
 import type { Phase } from '../../node/identity/key-uses.ts';
+import type { Ask, Service } from './service.ts';
 import type { VersionNeeds } from './versions.ts';
 
 export interface KeyChange {
@@ -18,8 +20,8 @@ export interface KeyChange {
 }
 
 /**
- * Something that the cluster runs: on one machine at a time, or on every one. Add one to the array in `workloads.ts`,
- * and its settings to `config/workloads.ts`.
+ * Something that the cluster runs: on one machine at a time, or on every one. Add one to `workloads/workloads.ts`,
+ * and its settings to `base/config/workloads.ts`.
  */
 export type Workload = Role | NodeWorkload;
 
@@ -43,6 +45,10 @@ interface Common {
   isUsed?(paths: Paths): Promise<boolean>;
   /** What it listens on, and who may reach that. All else is closed to other machines, the cluster's own too. */
   ports?(settings: Settings): readonly Port[];
+  /** Address ranges that it takes on this node; the node reports a LAN that overlaps one. */
+  ranges?(settings: Settings): readonly OwnRange[];
+  /** Its operations, and what runs for it inside the agent. */
+  readonly service?: Service;
 }
 
 /** One holder: the election, the lease, the service address and the stop in time are the framework's (`roles/`). */
@@ -67,6 +73,8 @@ export interface Role extends Common {
   prepare?(context: RoleContext, signal: AbortSignal): Promise<void>;
   /** Started in this order, stopped in the reverse one. All of them end with the lease. */
   units(context: RoleContext): readonly RoleUnit[];
+  /** Its units besides `role-NAME`: a reset stops them without a context. */
+  readonly otherUnits?: readonly RoleUnit['name'][];
   /**
    * Maintenance while the units run, until the role ends here, which aborts the signal. Called again after a failure.
    */
@@ -197,15 +205,6 @@ export interface NodeContext {
 
 /** Also called where the workload does not run, and before its first pass. */
 type Answer = (asker: string | undefined, body: unknown, paths: Paths) => Promise<unknown>;
-
-/**
- * Send a request to the workload on every live node, this one too, or on some of them.
- *
- * @param nodes ids
- * @param body of the request, as JSON
- * @returns the answers that came in time
- */
-type Ask = (kind: string, nodes?: readonly string[], body?: unknown) => Promise<readonly unknown[]>;
 
 /**
  * Change what all nodes know of a workload: `registry.kept`. At most 8 KiB as JSON.

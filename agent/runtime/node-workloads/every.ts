@@ -7,7 +7,6 @@ import { selfIn } from '../../cluster/engine/self.ts';
 import { createTurns } from '../../cluster/engine/serial-queue.ts';
 import type { Units } from '../../cluster/engine/units.ts';
 import { keyInForce } from '../../node/identity/key-uses.ts';
-import { NODE_WORKLOADS } from '../../workloads/workloads.ts';
 import type { NodeContext, NodeWorkload } from '../contract/workload.ts';
 import { createAges } from '../roles/ages.ts';
 import { clusterFactsOf } from '../roles/cluster-facts.ts';
@@ -24,7 +23,7 @@ interface EveryDeps {
   readonly log: Log;
   readonly ask: NodeContext['ask'];
   readonly keep: NodeContext['keep'];
-  readonly workloads?: readonly NodeWorkload[];
+  readonly workloads: readonly NodeWorkload[];
   readonly nowMs?: () => number;
 }
 
@@ -50,7 +49,7 @@ const PASS_MS = 180_000;
 
 /** Runs the workloads of every node. They do not depend on the agent: its end stops nothing. */
 export function createEvery(deps: EveryDeps): EveryController {
-  const { workloads = NODE_WORKLOADS, nowMs = clock.monotonicMs } = deps;
+  const { workloads, nowMs = clock.monotonicMs } = deps;
   const ages = createAges<NodeWorkloadState>(({ name }) => name);
   let held: string | undefined;
   let known: { readonly started: Started; readonly programs: NodeUnits } | undefined;

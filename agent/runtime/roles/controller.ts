@@ -6,7 +6,6 @@ import type { Controller, Outcome, View } from '../../cluster/engine/controller.
 import type { Resources, RoleState } from '../../cluster/engine/resources.ts';
 import type { Units } from '../../cluster/engine/units.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
-import { ROLES } from '../../workloads/workloads.ts';
 import type { Obstacle, Role, RoleContext } from '../contract/workload.ts';
 import { createAges } from './ages.ts';
 import { createAnswers } from './answers.ts';
@@ -38,7 +37,7 @@ interface RolesDeps {
   readonly isDraining?: () => boolean;
   /** The agent is stopping, and will be started again at once. */
   readonly isRestarting?: () => boolean;
-  readonly roles?: readonly Role[];
+  readonly roles: readonly Role[];
   readonly time?: Time;
 }
 
@@ -59,7 +58,7 @@ const REAL_TIME: Time = { nowMs: boottime.sinceBootMs, pause: clock.pause };
 
 /** Elects one holder for each role, and runs what is held here; see `lease.ts` for the rules. */
 export function createRoles(deps: RolesDeps): RolesController {
-  const { client, log, roles = ROLES, time = REAL_TIME } = deps;
+  const { client, log, roles, time = REAL_TIME } = deps;
   const instance = randomBytes(12).toString('hex');
   const stop = new AbortController();
   let watches: readonly RoleWatch[] | undefined;

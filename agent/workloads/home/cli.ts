@@ -3,31 +3,27 @@ import { clock } from '../../base/host.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
 import { printable } from '../../base/terminal/table.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import type { MemberView } from '../../interface/api/view.ts';
-import { askAgent, type Context, orderAgent } from '../../interface/cli/context.ts';
-import { tell, type YesOptions } from '../../interface/cli/membership.ts';
+import { askMembers, type Context, call, tell, type YesOptions } from '../../interface/cli/context.ts';
 import { STEP_WORDS } from './move.ts';
-import { type HomeView, notMoved } from './operations.ts';
+import { type HomeView, moveHome, notMoved, showHome } from './operations.ts';
 
 interface MoveOptions extends YesOptions {
   readonly copy?: boolean;
 }
 
 const LOOK_MS = 2_000;
-/** The copy keeps the machine busy. */
-const BUSY_MS = 60_000;
 
 /** @throws AgentError `home.not-moved`, `node.unknown` */
 export async function homeMove(context: Context, options: MoveOptions, [node = '']: readonly string[]) {
   const { copy = true, yes } = options;
-  const { members } = await askAgent<{ members: readonly MemberView[] }>(context, '/v1/members');
+  const members = await askMembers(context);
   const { id, name } = findMember(members, node);
   await confirm(context, yes, {
     about: `${name} will serve ${copy ? 'the home directories' : `what it has in ${HOME_STORE}: nothing is copied`}.
 Jobs and shells that work in a home directory during the switch can no longer write there: start them again.`,
     command: `node-agent home move ${name}${copy ? '' : ' --no-copy'}`,
   });
-  const before = await orderAgent<HomeView>(context, '/v1/home/move', { node: id, copy });
+  const before = await call(context, moveHome, { node: id, copy });
   if (before.server === id) {
     const cancelled = before.move === undefined ? '' : 'the move is cancelled; ';
     return tell(context, options, { done: `${cancelled}the home directories stay on ${name}` });
@@ -46,7 +42,7 @@ Jobs and shells that work in a home directory during the switch can no longer wr
 /** Without a deadline: a copy takes as long as its files need. */
 async function follow(context: Context, replaced: string): Promise<HomeView> {
   for (let told = ''; ; await clock.pause(LOOK_MS)) {
-    const view = await askAgent<HomeView>(context, '/v1/home', BUSY_MS);
+    const view = await call(context, showHome);
     if (BigInt(view.revision) <= BigInt(replaced)) continue;
     if (view.move === undefined) return view;
     if (view.move.step !== told) context.print('stderr', `${STEP_WORDS[view.move.step]}\n`);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
+import { KEYS } from '../../base/records/keys.ts';
 import type { Registry } from '../../cluster/registry/registry.ts';
+import { createMemoryEtcd } from '../../testing/memory-etcd.ts';
 import { afterStep, type HomeRecord, stepOf } from './move.ts';
-import { createHomeOrders } from './operations.ts';
+import { moveHome } from './operations.ts';
 import { nodesIn, planHome } from './plan.ts';
 import { homeUnits } from './units.ts';
 
@@ -16,16 +18,17 @@ const REGISTRY = {
 const MOVING: HomeRecord = { move: { from: A, to: B, step: 'finish' } };
 
 async function order(record: unknown, id: string, { copy = true, status = 'alive', setting = 'n1' } = {}) {
-  let value = JSON.stringify(record);
-  await createHomeOrders({
-    registry: () => ({ ...REGISTRY, kept: { home: { value, revision: '7' } } }),
-    homeServer: () => setting,
-    async keep(_, next, revision) {
-      value = JSON.stringify(next);
-      return revision === '7';
-    },
-  }).moveHome({ id, name: 'target', status }, copy);
-  return JSON.parse(value) as HomeRecord;
+  const etcd = createMemoryEtcd();
+  const read = async () => (await etcd.range(KEYS.kept('home'))).kvs[0];
+  await etcd.put(KEYS.kept('home'), JSON.stringify(record));
+  const { value, modRevision: revision } = await read();
+  const world = {
+    registry: { ...REGISTRY, kept: { home: { value, revision } } },
+    facts: { settings: { settings: { workloads: { home: { server: setting } } } } },
+  };
+  const members = () => [{ id, name: 'target', status }];
+  await moveHome.handle({ etcd, members, get: (name) => world[name] }, { node: id, copy });
+  return JSON.parse((await read()).value) as HomeRecord;
 }
 
 function exportOf(record: HomeRecord, me: string): string {

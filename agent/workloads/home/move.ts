@@ -10,7 +10,7 @@ import type { Registry } from '../../cluster/registry/registry.ts';
 const STEPS = ['offer', 'copy', 'freeze', 'finish'] as const;
 type Step = (typeof STEPS)[number];
 
-const recordSchema = z.object({
+export const homeRecord = z.object({
   /** Since a move, in the place of the setting. */
   server: nodeId.optional(),
   /** It serves its old copy read-only: shells that are still in it would hang otherwise. */
@@ -20,12 +20,12 @@ const recordSchema = z.object({
   failure: z.string().optional(),
 });
 
-export type HomeRecord = z.infer<typeof recordSchema>;
+export type HomeRecord = z.infer<typeof homeRecord>;
 
 /** @returns no record when it cannot be read. Pure */
 export function recordIn(registry: Pick<Registry, 'kept'> | undefined) {
   const { value = '{}', revision = '0' } = registry?.kept?.home ?? {};
-  return { record: parseValue(recordSchema, value), revision };
+  return { record: parseValue(homeRecord, value), revision };
 }
 
 /** The step that this node has to take now. Pure. */

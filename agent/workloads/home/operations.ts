@@ -1,58 +1,68 @@
+import * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
-import type { Registry } from '../../cluster/registry/registry.ts';
-import type { Keep } from '../../runtime/contract/workload.ts';
-import { type HomeRecord, recordIn } from './move.ts';
+import { findMember } from '../../cluster/registry/find-node.ts';
+import { createKeep } from '../../cluster/registry/keep.ts';
+import {
+  defineOperation,
+  type Member,
+  MINUTE_MS,
+  nodeRequest,
+  type OperationContext,
+} from '../../runtime/contract/operation.ts';
+import { awaitRegistry } from '../../runtime/contract/preconditions.ts';
+import type { Service } from '../../runtime/contract/service.ts';
+import { type HomeRecord, homeRecord, recordIn } from './move.ts';
 import { findServer, nodesIn } from './plan.ts';
 
-export interface HomeOrders {
-  /** Begin a move; one to the present server cancels another. @returns what the order replaced */
-  moveHome(to: Target, copy: boolean): Promise<HomeView>;
-  showHome(): Promise<HomeView>;
+const homeView = homeRecord.extend({ revision: z.string() });
+export type HomeView = z.infer<typeof homeView>;
+
+export const showHome = defineOperation({
+  method: 'GET',
+  path: '/v1/home',
+  summary: 'show the home server and the progress of a move',
+  response: homeView,
+  timeoutMs: MINUTE_MS,
+  async handle(context: OperationContext) {
+    await awaitRegistry(context);
+    return currentHome(context).view;
+  },
+});
+
+export const moveHome = defineOperation({
+  method: 'POST',
+  path: '/v1/home/move',
+  summary:
+    'start moving the home directories, or cancel a move by naming the current server; returns the state before',
+  request: nodeRequest.extend({ copy: z.boolean() }),
+  response: homeView,
+  needs: ['quorum', 'registry'],
+  async handle(context: OperationContext, { node, copy }) {
+    const to = findMember(context.members(), node);
+    const { record, view } = currentHome(context);
+    const keep = createKeep(context.etcd);
+    if (await keep('home', afterRequest(record, view.server, to, copy), view.revision)) return view;
+    throw notMoved('another move changed at the same time', 'retry');
+  },
+});
+
+export const homeService: Service = { operations: [showHome, moveHome] };
+
+/** @throws AgentError `home.not-moved` */
+function currentHome({ get }: OperationContext): { record: HomeRecord; view: HomeView } {
+  const configured = get('facts')?.settings.settings?.workloads.home.server ?? '';
+  if (configured === '') throw notMoved('no node serves home directories', 'set workloads.home.server');
+  const { record, revision } = recordIn(get('registry'));
+  if (record === undefined)
+    throw notMoved('a newer agent made the last move', 'run this on a node with that agent');
+  const found = findServer(configured, record, nodesIn(get('registry')));
+  return { record, view: { ...record, revision, server: 'id' in found ? found.id : undefined } };
 }
 
-export interface HomeView extends HomeRecord {
-  readonly revision: string;
-}
-
-interface Target {
-  readonly id: string;
-  readonly name: string;
-  /** As gossip sees it. */
-  readonly status: string;
-}
-
-interface HomeDeps {
-  readonly registry: () => Registry | undefined;
-  /** The setting `workloads.home.server`. */
-  readonly homeServer: () => string;
-  readonly keep: Keep;
-}
-
-/** Its orders throw AgentError `home.not-moved`. */
-export function createHomeOrders({ registry, homeServer, keep }: HomeDeps): HomeOrders {
-  function look() {
-    if (homeServer() === '') {
-      throw notMoved('no node serves home directories', 'name one in the setting workloads.home.server');
-    }
-    const { record, revision } = recordIn(registry());
-    if (record === undefined) throw notMoved('a newer agent made the last move', 'run this on its node');
-    const found = findServer(homeServer(), record, nodesIn(registry()));
-    return { record, view: { ...record, revision, server: 'id' in found ? found.id : undefined } };
-  }
-  return {
-    showHome: async () => look().view,
-    async moveHome(to, copy) {
-      const { record, view } = look();
-      if (await keep('home', ordered(record, view.server, to, copy), view.revision)) return view;
-      throw notMoved('another move has just changed', 'retry');
-    },
-  };
-}
-
-function ordered(
+function afterRequest(
   { server, former, move }: HomeRecord,
   from: string | undefined,
-  to: Target,
+  to: Member,
   copy: boolean,
 ): HomeRecord {
   if (to.id === from) return { server, former };

@@ -5,6 +5,7 @@ import type { FoundCondition } from '../../cluster/engine/controller.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { backupHint, diskConditions } from './disk.ts';
 import { afterStep, recordIn, STEP_WORDS, stepOf } from './move.ts';
+import { homeService } from './operations.ts';
 import { type HomePlan, nodesIn, planHome, serverOf } from './plan.ts';
 import { homeUnits, type Situation } from './units.ts';
 
@@ -29,6 +30,7 @@ const NEWER: HomePlan = {
 export const home: NodeWorkload = {
   name: 'home',
   placement: 'every',
+  service: homeService,
   program: MOUNT_HOME,
   ports: ({ workloads }) =>
     workloads.home.server === ''

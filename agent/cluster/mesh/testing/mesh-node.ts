@@ -2,6 +2,7 @@
  * One node's mesh in a process of its own, for tests that put it into a namespace: `mesh-node.ts FOLDER SEED_HEX
  * SETTINGS_JSON`. Reads commands as lines of JSON, writes what it has as lines of JSON.
  */
+
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { settingsSchema } from '../../../base/config/settings.ts';
@@ -10,6 +11,7 @@ import { createLog } from '../../../base/log.ts';
 import { pathsFrom } from '../../../base/paths.ts';
 import { identityFromSeed } from '../../../node/identity/identity.ts';
 import { portTable } from '../../../runtime/contract/ports.ts';
+import { WORKLOADS } from '../../../workloads/workloads.ts';
 import { childUnits } from '../../engine/child-units.ts';
 import { runControllers } from '../../engine/controller.ts';
 import type { Resources } from '../../engine/resources.ts';
@@ -65,7 +67,11 @@ store.watch(['mesh'], () => {
   const mesh = store.get('mesh');
   if (mesh !== undefined) say({ mesh });
 });
-const mesh = createMesh({ paths, units: childUnits(paths.run, {}), portsOf: portTable });
+const mesh = createMesh({
+  paths,
+  units: childUnits(paths.run, {}),
+  portsOf: (it) => portTable(it, WORKLOADS),
+});
 const stop = new AbortController();
 const log = createLog({ write: (line) => process.stderr.write(line) });
 const engine = runControllers({

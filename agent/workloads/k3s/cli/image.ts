@@ -3,11 +3,10 @@ import * as path from 'node:path';
 import { AgentError } from '../../../base/errors.ts';
 import { fileStream, files, programs } from '../../../base/host.ts';
 import { table } from '../../../base/terminal/table.ts';
-import { ORDER_MS } from '../../../interface/api/client.ts';
-import { askAgent, type Context, type Options, printResult } from '../../../interface/cli/context.ts';
-import { send } from '../../../interface/cli/membership.ts';
+import { type Context, call, type Options, printResult, tell } from '../../../interface/cli/context.ts';
 import { K3S } from '../config.ts';
 import { type Archive, archiveName, fileOf, imagesFolder } from '../images/archives.ts';
+import { listImages, loadImages, removeImages } from '../images/operations.ts';
 import { verified } from '../images/transfer.ts';
 
 /** Images of many GiB on a slow disk. */
@@ -34,15 +33,11 @@ export async function imageLoad(
   if ((await files.look(copy)) === undefined) {
     await fileStream.writeStreamDurable(copy, verified(fileStream.piecesOf(file), archive, name));
   }
-  await send(context, options, '/v1/images', { name, ...archive });
+  tell(context, options, await call(context, loadImages, { name, ...archive }));
 }
 
 export async function imageList(context: Context, options: Options): Promise<void> {
-  const document = await askAgent<{ archives: readonly (Archive & { name: string })[] }>(
-    context,
-    '/v1/images',
-    ORDER_MS,
-  );
+  const document = await call(context, listImages);
   printResult(context, options, document, ({ archives }) =>
     archives.length === 0
       ? 'no images were loaded: node-agent image load FILE'
@@ -54,7 +49,7 @@ export async function imageList(context: Context, options: Options): Promise<voi
 }
 
 export async function imageRemove(context: Context, options: Options, [name = '']: readonly string[]) {
-  await send(context, options, '/v1/images/remove', { name });
+  tell(context, options, await call(context, removeImages, { name }));
 }
 
 async function digestOf(file: string): Promise<Archive> {

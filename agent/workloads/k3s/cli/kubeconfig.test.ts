@@ -4,13 +4,14 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import { exitCodeOf } from '../../../base/errors.ts';
 import { createProgram } from '../../../interface/cli/program.ts';
+import { COMMANDS } from '../../../program/commands.ts';
 import { makeSandbox } from '../../../testing/sandbox.ts';
 import { placesIn } from '../membership.ts';
 
 test('k3s kubeconfig prints the access of this node with the address that was asked for', async (t) => {
   const { environment, paths } = makeSandbox(t);
   const said = { stdout: '', stderr: '' };
-  const program = createProgram({
+  const program = createProgram(COMMANDS, {
     environment,
     paths,
     print: (stream, text) => {

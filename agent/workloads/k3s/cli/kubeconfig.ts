@@ -1,9 +1,10 @@
 import { AgentError } from '../../../base/errors.ts';
-import { type Context, type Options, orderAgent, printResult } from '../../../interface/cli/context.ts';
+import { type Context, call, type Options, printResult } from '../../../interface/cli/context.ts';
 import { warnOfGit } from '../../../interface/cli/out-of-git.ts';
 import { forHost, portableAccess } from '../access.ts';
 import { USER_DAYS } from '../grants.ts';
 import { placesIn } from '../membership.ts';
+import { userKubeconfig } from '../operations.ts';
 
 interface KubeconfigOptions extends Options {
   readonly server: string;
@@ -40,7 +41,7 @@ async function ofAdmin(context: Context, address: string): Promise<string> {
 }
 
 async function ofUser(context: Context, address: string, user: string): Promise<string> {
-  const { kubeconfig } = await orderAgent<{ kubeconfig: string }>(context, '/v1/k3s/kubeconfig', { user });
+  const { kubeconfig } = await call(context, userKubeconfig, { user });
   context.print('stderr', `it is valid for ${USER_DAYS} days, or until the account is disabled\n`);
   return forHost(kubeconfig, address);
 }

@@ -1,12 +1,14 @@
 import * as path from 'node:path';
 import { confirm } from '../../../base/terminal/confirm.ts';
-import type { Context, Options } from '../../../interface/cli/context.ts';
-import { mustBeFile, sendWithSnapshot, type YesOptions } from '../../../interface/cli/membership.ts';
+import { type Context, call, type Options, tell, type YesOptions } from '../../../interface/cli/context.ts';
+import { mustBeFile, withSnapshot } from '../../../interface/cli/recover.ts';
 import { listFrom, type Source, saveFrom } from '../../../interface/cli/snapshot.ts';
+import { listKubeSnapshots, restoreKubernetes, takeKubeSnapshot } from '../operations.ts';
 
 const COMMAND = 'node-agent k3s snapshot';
 const KUBERNETES: Source = {
-  route: '/v1/k3s/snapshots',
+  take: takeKubeSnapshot,
+  list: listKubeSnapshots,
   data: 'the data of Kubernetes',
   secrets: 'all of its objects, including secrets',
   command: COMMAND,
@@ -39,5 +41,6 @@ export async function k3sSnapshotRestore(
 The other servers set their data aside and join again; nothing is deleted.`,
     command: [COMMAND, 'restore', snapshot, force && '--force'].filter(Boolean).join(' '),
   });
-  await sendWithSnapshot(context, options, '/v1/k3s/restore', { snapshot, ...(force ? { force } : {}) });
+  const send = (place?: string) => call(context, restoreKubernetes, { snapshot: place, force });
+  tell(context, options, await withSnapshot(context, snapshot, send));
 }

@@ -1,58 +1,78 @@
+import * as z from 'zod';
 import { AgentError } from '../../../base/errors.ts';
 import { KEYS } from '../../../base/records/keys.ts';
 import { VALUE_LIMIT } from '../../../base/records/records.ts';
-import type { Done } from '../../../cluster/engine/done.ts';
+import { doneSchema } from '../../../cluster/engine/done.ts';
 import { changeValue } from '../../../cluster/etcd/change.ts';
-import type { EtcdClient } from '../../../cluster/etcd/types.ts';
-import { type Archive, type Archives, IMAGES, readArchives } from './archives.ts';
-
-/** Commands for the container images that every node has. */
-export interface ImageOrders {
-  /** The file of the archive is in the folder of this node by now; see `imagesFolder`. */
-  loadImages(name: string, archive: Archive): Promise<Done>;
-  removeImages(name: string): Promise<Done>;
-  listImages(): Promise<readonly (Archive & { readonly name: string })[]>;
-}
+import { defineOperation, type OperationContext } from '../../../runtime/contract/operation.ts';
+import { type Archives, archiveName, archiveSchema, IMAGES, readArchives } from './archives.ts';
 
 /** Two operators at once: each sees what the other did. */
 const ATTEMPTS = 5;
+const KEY = KEYS.kept(IMAGES);
 
-/** @param etcd that of the cluster; every call @throws EtcdError without a quorum */
-export function createImageOrders(etcd: Pick<EtcdClient, 'range' | 'txn'>): ImageOrders {
-  const key = KEYS.kept(IMAGES);
+const namedArchive = archiveSchema.extend({ name: archiveName });
 
-  const change = async (changed: (archives: Archives) => Archives): Promise<void> => {
-    const next = (value: string | undefined) => {
-      const after = JSON.stringify({ archives: changed(readArchives(value)) });
-      if (after.length > VALUE_LIMIT) throw tooMany();
-      return after;
+export const listImages = defineOperation({
+  method: 'GET',
+  path: '/v1/images',
+  summary: 'list the distributed image archives',
+  response: z.object({ archives: z.array(namedArchive) }),
+  needs: ['quorum'],
+  async handle({ etcd }: OperationContext) {
+    const [found] = (await etcd.range(KEY)).kvs;
+    const archives = Object.entries(readArchives(found?.value));
+    return { archives: archives.map(([name, archive]) => ({ name, ...archive })) };
+  },
+});
+
+export const loadImages = defineOperation({
+  method: 'POST',
+  path: '/v1/images',
+  summary: "distribute an image archive that is already in this node's image folder",
+  request: namedArchive,
+  response: doneSchema,
+  needs: ['quorum'],
+  async handle({ etcd }: OperationContext, { name, ...archive }) {
+    await change(etcd, (archives) => ({ ...archives, [name]: archive }));
+    return {
+      done: `every node with pods gets the images of ${name}`,
+      note: 'A node that still lacks them says so in its node-agent status.',
     };
-    if (!(await changeValue(etcd, key, next, ATTEMPTS))) throw busy();
-  };
+  },
+});
 
-  return {
-    async loadImages(name, archive) {
-      await change((archives) => ({ ...archives, [name]: archive }));
-      return {
-        done: `every node with pods gets the images of ${name}`,
-        note: 'A node that still lacks them says so in its node-agent status.',
-      };
-    },
-    async removeImages(name) {
-      await change(({ [name]: found, ...others }) => {
-        if (found === undefined) throw unknown(name, Object.keys(others));
-        return others;
-      });
-      return {
-        done: `new nodes no longer get the images of ${name}`,
-        note: 'Other nodes keep them until their disks need the space.',
-      };
-    },
-    async listImages() {
-      const [found] = (await etcd.range(key)).kvs;
-      return Object.entries(readArchives(found?.value)).map(([name, archive]) => ({ name, ...archive }));
-    },
+export const removeImages = defineOperation({
+  method: 'POST',
+  path: '/v1/images/remove',
+  summary: 'stop distributing an image archive',
+  request: z.strictObject({ name: archiveName }),
+  response: doneSchema,
+  needs: ['quorum'],
+  async handle({ etcd }: OperationContext, { name }) {
+    await change(etcd, ({ [name]: found, ...others }) => {
+      if (found === undefined) throw unknown(name, Object.keys(others));
+      return others;
+    });
+    return {
+      done: `new nodes no longer get the images of ${name}`,
+      note: 'Other nodes keep them until their disks need the space.',
+    };
+  },
+});
+
+export const IMAGE_OPERATIONS = [listImages, loadImages, removeImages];
+
+async function change(
+  etcd: OperationContext['etcd'],
+  changed: (archives: Archives) => Archives,
+): Promise<void> {
+  const next = (value: string | undefined) => {
+    const after = JSON.stringify({ archives: changed(readArchives(value)) });
+    if (after.length > VALUE_LIMIT) throw tooMany();
+    return after;
   };
+  if (!(await changeValue(etcd, KEY, next, ATTEMPTS))) throw busy();
 }
 
 function busy(): AgentError {

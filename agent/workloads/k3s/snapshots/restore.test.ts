@@ -7,7 +7,7 @@ import { IDS, sampleSnapshot } from '../../../testing/snapshot.ts';
 import { keepMembership, readMembership } from '../membership.ts';
 import type { Seats } from '../seats.ts';
 import { keepersAmong } from './keepers.ts';
-import { type RestoreWish, restore } from './restore.ts';
+import { type RestoreRequest, restore } from './restore.ts';
 
 const [A, B, C, D] = IDS;
 const CLUSTER = 'c'.repeat(16);
@@ -59,7 +59,7 @@ test('a node with a copy replaces the only server, which is lost', async (t) => 
 test('a server that is left begins with its own data, unless a snapshot is named', async (t) => {
   const { deps, paths, put } = station(t, [A, D]);
   put(TAKEN, snapshot());
-  const begunWith = async (wish: RestoreWish) => {
+  const begunWith = async (wish: RestoreRequest) => {
     await restore(deps, wish);
     return (await readMembership(paths))?.snapshot;
   };

@@ -21,7 +21,7 @@ import {
 } from '../seats.ts';
 import { type KubeSnapshots, kubeFolder } from './keeper.ts';
 
-export interface RestoreWish {
+export interface RestoreRequest {
   /** A file on this node; the newest data of Kubernetes here when absent. */
   readonly snapshot?: string | undefined;
   /** Also while Kubernetes works. */
@@ -41,7 +41,7 @@ interface RestoreDeps {
  *
  * @throws AgentError `k3s.`..., `etcd.`..., and of the disk; nothing has changed then
  */
-export async function restore(deps: RestoreDeps, { snapshot, force = false }: RestoreWish): Promise<Done> {
+export async function restore(deps: RestoreDeps, { snapshot, force = false }: RestoreRequest): Promise<Done> {
   const { paths, get, keep, snapshots } = deps;
   const found = seatsIn({ get });
   const me = ownCardOf({ get })?.id;

@@ -17,7 +17,7 @@ import {
 
 /** There while the database reads its dump and its logs, and for a minute more; see image-layers/accounting/. */
 const STARTING = '/run/mysqld/starting';
-export const DATABASE_UNIT = 'role-slurm-database';
+const DATABASE_UNIT = 'role-slurm-database';
 const LOOK_MS = 10_000;
 
 /**
@@ -47,6 +47,7 @@ export const slurmAccounting: Role = {
     { name: DATABASE_UNIT, argv: ['/usr/lib/clusteros/slurm-database'], configDigest: fence },
     { name: `role-${ACCOUNTING}`, argv: [ACCOUNTING_PROGRAM, '-D'], configDigest: fence },
   ],
+  otherUnits: [DATABASE_UNIT],
   async tend(context, signal) {
     while (!signal.aborted) {
       const isReady = await register(context, signal).catch((error) => expected(error, 'program.'));

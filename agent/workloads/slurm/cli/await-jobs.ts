@@ -1,8 +1,8 @@
-import { AgentError, isExpected } from '../../../base/errors.ts';
+import { type AgentError, isExpected } from '../../../base/errors.ts';
 import { clock } from '../../../base/host.ts';
 import { firstFew, printable } from '../../../base/terminal/table.ts';
-import { parseDuration } from '../../../interface/api/since.ts';
-import { type Context, orderAgent } from '../../../interface/cli/context.ts';
+import { type Context, call, type Removal } from '../../../interface/cli/context.ts';
+import { drainNode, listRunningJobs } from '../operations.ts';
 import type { RunningJob } from '../requests/messages.ts';
 
 const LOOK_MS = 2_000;
@@ -44,32 +44,13 @@ export async function awaitJobs(
 /**
  * Before a node leaves: start no more jobs there, and wait for the running ones as long as the operator set. Without
  * SLURM there is nothing to wait for.
- *
- * @param node id; `name` is for people
- * @param wait `10m`; `0` does not wait
- * @throws AgentError `usage`
  */
-export async function letJobsEnd(
-  context: Context,
-  { id, name }: { readonly id: string; readonly name: string },
-  wait: string,
-  why: string,
-): Promise<void> {
-  const seconds = wait === '0' ? 0 : parseDuration(wait);
-  if (seconds === undefined) {
-    throw new AgentError({
-      code: 'usage',
-      exit: 'usage',
-      message: `--wait: expected a duration such as 10m, or 0, but got ${JSON.stringify(wait.slice(0, 40))}`,
-      fix: '--wait 10m',
-    });
-  }
-  if (seconds === 0) return;
+export async function letJobsEnd(context: Context, { node, wait, reason }: Removal): Promise<void> {
   try {
-    await orderAgent(context, '/v1/slurm/drain', { node: id, reason: why });
-    const left = await awaitJobs(context, name, seconds * 1000);
+    await call(context, drainNode, { node: node.id, reason });
+    const left = await awaitJobs(context, node.name, wait.ms);
     if (left.length > 0)
-      context.print('stderr', `${wait} have passed; ending these jobs now: ${inWords(left)}\n`);
+      context.print('stderr', `${wait.text} have passed; ending these jobs now: ${inWords(left)}\n`);
   } catch (error) {
     if (!isExpected(error, ...SILENT)) throw error;
     if (isExpected(error, 'slurm.absent', 'slurm.refused')) return;
@@ -78,7 +59,7 @@ export async function letJobsEnd(
 }
 
 async function jobsOn(context: Context, node: string): Promise<readonly RunningJob[]> {
-  return (await orderAgent<{ jobs: readonly RunningJob[] }>(context, '/v1/slurm/jobs', { node })).jobs;
+  return (await call(context, listRunningJobs, { node })).jobs;
 }
 
 function inWords(jobs: readonly RunningJob[]): string {

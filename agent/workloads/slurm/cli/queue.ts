@@ -1,15 +1,7 @@
 import { AgentError } from '../../../base/errors.ts';
 import { printable, table } from '../../../base/terminal/table.ts';
-import type { Done } from '../../../cluster/engine/done.ts';
-import {
-  askAgent,
-  type Context,
-  type Options,
-  orderAgent,
-  printResult,
-} from '../../../interface/cli/context.ts';
-import { send } from '../../../interface/cli/membership.ts';
-import type { LostJob } from '../recovery/record.ts';
+import { type Context, call, type Options, printResult, tell } from '../../../interface/cli/context.ts';
+import { drainNode, listLostJobs, resumeNode } from '../operations.ts';
 import { awaitJobs } from './await-jobs.ts';
 
 interface DrainOptions extends Options {
@@ -18,7 +10,7 @@ interface DrainOptions extends Options {
 }
 
 export async function slurmLost(context: Context, options: Options): Promise<void> {
-  const document = await askAgent<{ jobs: readonly LostJob[] }>(context, '/v1/slurm/lost');
+  const document = await call(context, listLostJobs);
   printResult(context, options, document, ({ jobs }) =>
     jobs.length === 0
       ? 'no controller crash has removed a job from the queue'
@@ -50,7 +42,7 @@ export async function slurmDrain(
       fix: `node-agent slurm drain ${printable(node)} --reason "new disk"`,
     });
   }
-  const done = await orderAgent<Done>(context, '/v1/slurm/drain', { node, reason });
+  const done = await call(context, drainNode, { node, reason });
   if (wait) await awaitJobs(context, node, Number.POSITIVE_INFINITY);
   printResult(context, options, done, (it) =>
     wait ? `${it.done}, and no job runs there` : [it.done, it.note].filter(Boolean).join('\n'),
@@ -62,5 +54,5 @@ export async function slurmResume(
   options: Options,
   [node = '']: readonly string[],
 ): Promise<void> {
-  await send(context, options, '/v1/slurm/resume', { node });
+  tell(context, options, await call(context, resumeNode, { node }));
 }

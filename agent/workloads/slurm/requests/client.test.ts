@@ -3,17 +3,17 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { IDS, sampleCard, sampleSnapshot } from '../../../testing/snapshot.ts';
 import { CONTROLLER } from '../node.ts';
-import { createSlurmOrders } from './client.ts';
+import { createControllerClient } from './client.ts';
 
 test('an agent that has a quorum asks the controller once it has read the registry', async () => {
   const { registry, ...started } = sampleSnapshot();
   const card = JSON.parse(Buffer.from(sampleCard(1).body, 'base64').toString('utf8'));
   const world = { ...started, cards: [{ card }], registry: undefined };
   const call = async () => ({ peer: { id: IDS[1] }, answer: { changed: 3 } });
-  const orders = createSlurmOrders({ channel: { handle() {}, call }, get: (name) => world[name] });
+  const ask = createControllerClient({ channel: { handle() {}, call }, get: (name) => world[name] });
 
-  const changed = orders.changeJobsOf(10_000, 'hold');
+  const changed = ask({ act: 'hold-jobs', user: 10_000 });
   await setImmediate();
   world.registry = { ...registry, holders: [{ role: CONTROLLER, id: IDS[1] }] };
-  assert.equal(await changed, 3);
+  assert.deepEqual(await changed, { changed: 3 });
 });

@@ -5,7 +5,7 @@ import { forgetNode } from '../departed.ts';
 import { LEFT, stateOf } from '../node-state.ts';
 import { configFile } from '../programs.ts';
 import { type LostJob, readLost } from '../recovery/record.ts';
-import type { Answer, RunningJob, Wish } from './messages.ts';
+import type { Answer, ControllerRequest, RunningJob } from './messages.ts';
 import { changeWaiting } from './waiting-jobs.ts';
 
 /** Of the answer's 64 KiB; see `discovery/channel/envelope.ts`. */
@@ -18,23 +18,27 @@ const COMMAND_MS = 4_000;
  * @param stateFolder slurmctld's
  * @throws AgentError `slurm.refused` with SLURM's own words; `program.timeout`
  */
-export async function carryOut(wish: Wish, paths: Paths, stateFolder: string): Promise<Answer> {
+export async function carryOut(
+  request: ControllerRequest,
+  paths: Paths,
+  stateFolder: string,
+): Promise<Answer> {
   const ask = (...argv: [string, ...string[]]) => said(argv, paths);
-  if (wish.act === 'lost') return pageOf(await readLost(stateFolder), wish.from);
-  if ('user' in wish) return { changed: await changeWaiting(ask, wish.act, wish.user) };
-  const { node } = wish;
-  if (wish.act === 'jobs') {
+  if (request.act === 'lost') return pageOf(await readLost(stateFolder), request.from);
+  if ('user' in request) return { changed: await changeWaiting(ask, request.act, request.user) };
+  const { node } = request;
+  if (request.act === 'jobs') {
     const shown = await ask('squeue', '--all', '--noheader', `--nodelist=${node}`, '--format=%i|%u|%T|%j');
     return { running: runningIn(shown) };
   }
-  if (wish.act === 'drain') {
-    await ask('scontrol', 'update', `nodename=${node}`, 'state=drain', `reason=${wish.reason}`);
+  if (request.act === 'drain') {
+    await ask('scontrol', 'update', `nodename=${node}`, 'state=drain', `reason=${request.reason}`);
     return {
       done: `SLURM starts no more jobs on ${node}`,
       note: `Running jobs continue. To undo: node-agent slurm resume ${node}`,
     };
   }
-  if (wish.act === 'retire') {
+  if (request.act === 'retire') {
     const update = ['scontrol', 'update', `nodename=${node}`, `reason=${LEFT}`] as const;
     // Drained as well, or its last signs of life would bring it back.
     await ask(...update, 'state=drain');

@@ -9,7 +9,7 @@ export const reasonSchema = z
   .refine((text) => text.trim() !== '' && text.length <= 200, 'expected 1 to 200 characters');
 
 /** Commands for the queue, as they are sent to the node that holds the controller. */
-export const wishSchema = z.discriminatedUnion('act', [
+export const requestSchema = z.discriminatedUnion('act', [
   /** A page of the jobs that a crash took from the queue. */
   z.strictObject({ act: z.literal('lost'), from: z.int().min(0) }),
   z.strictObject({ act: z.literal('drain'), node: nodeName, reason: reasonSchema }),
@@ -21,7 +21,7 @@ export const wishSchema = z.discriminatedUnion('act', [
   /** Jobs that run on a node. */
   z.strictObject({ act: z.literal('jobs'), node: nodeName }),
 ]);
-export type Wish = z.infer<typeof wishSchema>;
+export type ControllerRequest = z.infer<typeof requestSchema>;
 
 const problem = z.object({
   code: z.string(),
@@ -30,7 +30,7 @@ const problem = z.object({
   fix: z.string().optional(),
 });
 
-const runningJob = z.object({
+export const runningJob = z.object({
   /** As scancel takes it: `17`, `15_2`. */
   job: z.string(),
   user: z.string(),

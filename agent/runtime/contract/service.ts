@@ -1,0 +1,34 @@
+import type { JobsAct } from '../../cluster/accounts/changes.ts';
+import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
+import type { Controller } from '../../cluster/engine/controller.ts';
+import type { Operation, OperationContext } from './operation.ts';
+
+/** The part of a workload that runs inside the agent of every node, also where its program is not installed. */
+export interface Service<Own extends ServiceHooks = ServiceHooks> {
+  readonly operations: readonly Operation<ServiceContext & Own>[];
+  /** Called once per start of the agent. Its operations get the result together with the context. */
+  start?(context: ServiceContext): Own;
+}
+
+export interface ServiceContext extends OperationContext {
+  readonly channel: PeerChannel;
+  readonly ask: Ask;
+}
+
+/** What the core runs or calls, if a service has it. */
+export interface ServiceHooks {
+  readonly controllers?: readonly Controller[];
+  /** Before a node leaves or is evicted: end what still runs there. Never throws AgentError. */
+  retireNode?(name: string): Promise<void>;
+  /** Hold, release or cancel the waiting jobs of an account, which still exists. @returns how many */
+  changeJobsOf?(user: number, act: JobsAct): Promise<number>;
+}
+
+/**
+ * Send a request to the workload on every live node, this one too, or on some of them.
+ *
+ * @param nodes ids
+ * @param body of the request, as JSON
+ * @returns the answers that came in time
+ */
+export type Ask = (kind: string, nodes?: readonly string[], body?: unknown) => Promise<readonly unknown[]>;

@@ -1,0 +1,17 @@
+import type { CommandSet } from '../interface/cli/command-row.ts';
+import { GATEWAY_COMMANDS } from './gateway/commands.ts';
+import { HOME_COMMANDS } from './home/commands.ts';
+import { JUPYTERHUB_COMMANDS } from './jupyterhub/commands.ts';
+import { K3S_COMMANDS } from './k3s/commands.ts';
+import { PAGE_COMMANDS } from './page/commands.ts';
+import { SLURM_COMMANDS } from './slurm/commands.ts';
+
+/** Apart from `workloads.ts`, so that a command starts without loading any workload. */
+export const WORKLOAD_COMMANDS: readonly CommandSet[] = [
+  SLURM_COMMANDS,
+  K3S_COMMANDS,
+  HOME_COMMANDS,
+  GATEWAY_COMMANDS,
+  PAGE_COMMANDS,
+  JUPYTERHUB_COMMANDS,
+];

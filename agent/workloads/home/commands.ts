@@ -1,0 +1,18 @@
+import { type CommandSet, YES } from '../../interface/cli/command-row.ts';
+
+export const HOME_COMMANDS: CommandSet = {
+  groups: { home: 'manage the shared home directories' },
+  rows: [
+    {
+      name: 'home move',
+      summary: 'copy the shared home directories to another node, and make it their server',
+      args: '<node>',
+      options: [
+        ['--no-copy', 'switch at once, to the files that the node has: when the server is lost'],
+        YES,
+      ],
+      examples: ['sudo node-agent home move storage2', 'sudo node-agent home move storage2 --no-copy'],
+      load: async () => (await import('./cli.ts')).homeMove,
+    },
+  ],
+};

@@ -1,0 +1,88 @@
+import * as z from 'zod';
+import { expected } from '../../base/errors.ts';
+import { type Done, doneSchema } from '../../cluster/engine/done.ts';
+import { findMember } from '../../cluster/registry/find-node.ts';
+import { defineOperation, MINUTE_MS, nodeRequest } from '../../runtime/contract/operation.ts';
+import type { Service, ServiceContext, ServiceHooks } from '../../runtime/contract/service.ts';
+import { type LostJob, lostJob } from './recovery/record.ts';
+import { type AskController, createControllerClient } from './requests/client.ts';
+import { type Answer, reasonSchema, runningJob } from './requests/messages.ts';
+
+interface Slurm extends ServiceHooks {
+  readonly controller: AskController;
+}
+type SlurmContext = ServiceContext & Slurm;
+
+export const listLostJobs = defineOperation({
+  method: 'GET',
+  path: '/v1/slurm/lost',
+  summary: 'list the jobs that a controller crash removed from the queue, oldest first',
+  response: z.object({ jobs: z.array(lostJob) }),
+  timeoutMs: MINUTE_MS,
+  async handle({ controller }: SlurmContext) {
+    const jobs: LostJob[] = [];
+    for (let from: number | undefined = 0; from !== undefined; ) {
+      const answer: Answer = await controller({ act: 'lost', from });
+      if (!('lost' in answer)) break;
+      jobs.push(...answer.lost);
+      from = answer.next;
+    }
+    return { jobs };
+  },
+});
+
+export const drainNode = defineOperation({
+  method: 'POST',
+  path: '/v1/slurm/drain',
+  summary: 'stop starting jobs on a node',
+  request: nodeRequest.extend({ reason: reasonSchema }),
+  response: doneSchema,
+  handle: async ({ controller, members }: SlurmContext, { node, reason }) =>
+    doneOf(await controller({ act: 'drain', node: findMember(members(), node).name, reason })),
+});
+
+export const resumeNode = defineOperation({
+  method: 'POST',
+  path: '/v1/slurm/resume',
+  summary: 'start jobs again on a drained or down node',
+  request: nodeRequest,
+  response: doneSchema,
+  handle: async ({ controller, members }: SlurmContext, { node }) =>
+    doneOf(await controller({ act: 'resume', node: findMember(members(), node).name })),
+});
+
+export const listRunningJobs = defineOperation({
+  method: 'POST',
+  path: '/v1/slurm/jobs',
+  summary: 'list the jobs that run on a node',
+  request: nodeRequest,
+  response: z.object({ jobs: z.array(runningJob) }),
+  async handle({ controller, members }: SlurmContext, { node }) {
+    const answer = await controller({ act: 'jobs', node: findMember(members(), node).name });
+    return { jobs: 'running' in answer ? answer.running : [] };
+  },
+});
+
+export const slurmService: Service<Slurm> = {
+  operations: [listLostJobs, drainNode, resumeNode, listRunningJobs],
+  start(context) {
+    const controller = createControllerClient(context);
+    return {
+      controller,
+      async retireNode(node) {
+        // Without SLURM, or without its controller, there is nothing to do: SLURM notices the missing node later.
+        await controller({ act: 'retire', node }).catch((error) =>
+          expected(error, 'slurm.', 'node.', 'program.'),
+        );
+      },
+      async changeJobsOf(user, act) {
+        const answer = await controller({ act, user }).catch((error) => expected(error, 'slurm.absent'));
+        return answer !== undefined && 'changed' in answer ? answer.changed : 0;
+      },
+    };
+  },
+};
+
+function doneOf(answer: Answer): Done {
+  return 'done' in answer ? answer : { done: '' };
+}
