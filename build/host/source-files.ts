@@ -10,6 +10,11 @@ export function text(file: URL): string {
   return fs.readFileSync(file, 'utf8');
 }
 
+/** A script for `sh -c`: without its `#!` line and the comment that follows it. */
+export function script(file: URL): string {
+  return text(file).replace(/^(#.*\n)+/, '');
+}
+
 /** The regular files below a folder, relative to it and sorted. A missing folder has none. */
 export function namesBelow(folder: string): string[] {
   if (!fs.existsSync(folder)) return [];

@@ -2,41 +2,10 @@
 
 import { z } from 'zod';
 import { formatIPv4, inNetwork, parseNetwork } from '../../settings/ipv4.ts';
-import { type AgentStatus, freshIn, PRINT_STATUS } from '../docker/agents.ts';
+import { type AgentStatus, freshIn } from '../docker/agents.ts';
+import { script } from './script.ts';
 
-/** Each fact begins with a line that starts with the record separator; a program that is missing says nothing. */
-export const FACT = `fact() { name=$1; shift; printf '\\036%s\\n' "$name"; "$@" 2>/dev/null; }`;
-
-/** Those that matter of a machine that is a node already. */
-export const NODE_FACTS = `
-${FACT}
-fact arch uname -m
-fact release cat /etc/os-release
-fact init cat /proc/1/comm
-fact agent sh -c 'command -v node-agent'
-fact status sh -c '${PRINT_STATUS.join(' ')} || sudo -n ${PRINT_STATUS.join(' ')}'
-`;
-
-export const OTHER_FACTS = `
-fact hostname uname -n
-fact memory cat /proc/meminfo
-fact processors nproc
-fact machine cat /etc/machine-id /proc/sys/kernel/random/boot_id
-fact container systemd-detect-virt --container
-fact uefi ls -d /sys/firmware/efi
-fact secureboot sh -c 'od -An -t u1 -j 4 -N 1 /sys/firmware/efi/efivars/SecureBoot-*'
-fact lockdown cat /sys/kernel/security/lockdown
-fact kexec cat /proc/sys/kernel/kexec_load_disabled
-fact perl sh -c 'command -v perl'
-fact disks lsblk --json --bytes --paths --output NAME,TYPE,SIZE,RO,RM,MODEL,SERIAL,FSTYPE,LABEL,MOUNTPOINT
-fact free df -P -k /var
-fact addresses ip -4 -o address show
-fact routes ip -4 route show
-fact root sh -c '[ "$(id -u)" = 0 ] || sudo -n true && echo yes'
-fact time date +%s
-`;
-
-export const FACTS_SCRIPT = NODE_FACTS + OTHER_FACTS;
+export const FACTS_SCRIPT = script('check.sh');
 
 /** A file system that lsblk does not know, as in a container, is in use nevertheless. */
 const part = { fstype: z.string().nullish(), label: z.string().nullish(), mountpoint: z.string().nullish() };

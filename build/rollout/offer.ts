@@ -4,59 +4,18 @@
  */
 import { OperatorError } from '../errors.ts';
 import type { RemoteProgram } from './remote-program.ts';
+import { script } from './script.ts';
 import type { RemoteResult } from './ssh.ts';
 import { statusIn } from './status.ts';
 
 /** What an agent takes while it runs. */
 export type Offer = Readonly<Partial<Record<'cluster.key' | 'cluster.token' | 'node.yaml', string>>>;
 
-const SCRIPT = `
-set -eu
-umask 077
-command -v node-agent >/dev/null || exit 127
-run=/run/clusteros
-seed=$run/seed
-status=$run/status.json
-[ -e "$status" ] || { echo 'node-agent does not run' >&2; exit 1; }
-# Another rollout may be giving it another seed.
-exec 9>"$run/rollout.lock"
-flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }
-if mountpoint -q "$seed"; then
-  mount -t tmpfs -o mode=0700,nosuid,nodev,noexec,size=4m clusteros-rollout "$seed"
-  trap 'umount "$seed"' EXIT
-else
-  mkdir -p "$seed"
-  trap 'rm -rf "$seed"' EXIT
-fi
-mkdir "$seed/clusteros"
-# Secrets never stand in arguments: read and printf are the shell's own.
-names=
-while read -r name content; do
-  printf %s "$content" | base64 -d >"$seed/clusteros/$name"
-  names="$names|$name"
-done
-# The agent writes its status in each pass. The pass that is under way may have looked before the files were there.
-for pass in 1 2; do
-  before=$(stat -c '%i %z' "$status")
-  left=120
-  while [ "$(stat -c '%i %z' "$status")" = "$before" ]; do
-    left=$((left - 1))
-    [ "$left" -gt 0 ] || { echo 'node-agent did not look at the seed within a minute' >&2; exit 1; }
-    sleep 0.5
-  done
-done
-cat "$status" /proc/uptime
-# For a caller that sees only how this ends.
-reason='.*"outcome":"(refused|ignored)","reason":"([^"]*).*'
-refused=$(tr '{' '\\n' <"$status" | sed -nE 's/^"item":"('"\${names#|}"')"'"$reason"'/\\1: \\3/p')
-[ -z "$refused" ] || { printf '%s\\n' "$refused" >&2; exit 1; }
-`;
-
 export function offering(offer: Offer): RemoteProgram {
   const lines = Object.entries(offer).map(
     ([name, text]) => `${name} ${Buffer.from(text).toString('base64')}`,
   );
-  return { script: SCRIPT, input: lines.join('\n'), whenAlone: 'finish' };
+  return { script: script('offer.sh'), input: lines.join('\n'), whenAlone: 'finish' };
 }
 
 /**

@@ -5,6 +5,7 @@
  * the command reports that it began and how it ended.
  */
 import { shellWord } from '../host.ts';
+import { script } from './script.ts';
 
 export interface RemoteProgram {
   /** For sh(1). Whatever varies is in {@link args} or {@link input}. */
@@ -51,42 +52,18 @@ exit "$code"
 }
 
 /** printf is a part of the shell: the input is neither in a list of processes nor, as a here-document may be, in a file. */
-function callOf({ script, args = [], input }: Omit<RemoteProgram, 'whenAlone'>): string {
-  const command = `${['setsid', '/bin/sh', '-c', script, 'clusteros', ...args].map(shellWord).join(' ')} 3<&-`;
+function callOf({ script: text, args = [], input }: Omit<RemoteProgram, 'whenAlone'>): string {
+  const command = `${['setsid', '/bin/sh', '-c', text, 'clusteros', ...args].map(shellWord).join(' ')} 3<&-`;
   return input === undefined ? command : `printf '%s\\n' ${shellWord(input)} 2>/dev/null | ${command}`;
 }
 
-/**
- * The connection is descriptor 3: nothing is ever sent on it, so a read returns when it ends. The program's process group
- * exists a moment later than the program.
- */
 function ending(call: string): string {
-  return `${call} &
-work=$!
-{
-read -r _ <&3
-kill -s TERM -- "-$work" || kill -s TERM "$work"
-sleep 5
-kill -s KILL -- "-$work"
-} >/dev/null 2>&1 &
-guard=$!
-wait "$work"
-code=$?
-kill "$guard"`;
+  return script('call-and-end.sh', { CALL: call }).trim();
 }
 
-/** The program never writes to the connection itself: without one that fails, and `set -e` would end it halfway. */
 function finishing(call: string): string {
-  return `trap '' HUP PIPE
-relay() { cat 2>/dev/null || cat >/dev/null; }
-exec 4>&1
-code=$({ { { ${call} 4>&- 5>&- 6>&-; echo $? >&6; } 2>&1 >&5 | relay >&2; } 5>&1 | relay >&4; } 6>&1)
-[ -n "$code" ] || kill $$`;
+  return script('call-and-finish.sh', { CALL: call }).trim();
 }
-
-/** The start of a script that replaces software: one at a time on a machine. It holds descriptor 9. */
-export const ONE_CHANGE = `exec 9>/run/clusteros-rollout.lock
-flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }`;
 
 /** Where machines keep what they were sent, until it is used: root alone can write there. */
 export const SENT = '/var/cache/clusteros';
@@ -98,22 +75,8 @@ export const SENT = '/var/cache/clusteros';
  * @param sha256 of the bytes, which is also the name of the file
  */
 export function receivingShell(sha256: string): string {
-  const script = [
-    ...['set -eu', 'umask 077', `mkdir -p ${SENT}`, `cd ${SENT}`, `part=${sha256}.part`],
-    ...[
-      'exec 9>>$part',
-      'flock -n 9 || exit 75',
-      'echo receiving',
-      `if [ -e ${sha256} ]; then rm $part; exit 0; fi`,
-    ],
-    ...[
-      'cat >$part && sync -d $part || { rm -f $part; exit 1; }',
-      `echo "${sha256}  $part" | sha256sum --check --status || { rm -f $part; exit 74; }`,
-    ],
-    `mv $part ${sha256}`,
-    'sync -f .',
-  ].join('; ');
-  return `exec /bin/sh -c 'if [ "$(id -u)" = 0 ]; then exec /bin/sh -c "$0"; fi; exec sudo -n /bin/sh -c "$0"' '${script}'`;
+  const line = script('receive.sh', { SHA256: sha256 }).trim().replaceAll('\n', '; ');
+  return `exec /bin/sh -c 'if [ "$(id -u)" = 0 ]; then exec /bin/sh -c "$0"; fi; exec sudo -n /bin/sh -c "$0"' '${line}'`;
 }
 
 /** `began` without an exit code: the connection broke, or the shell around the program was killed. */

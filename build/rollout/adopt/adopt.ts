@@ -4,18 +4,17 @@ import { BASE_NAMES, type BaseName } from '../../../image-layers/layer.ts';
 import { OperatorError } from '../../errors.ts';
 import { COMMAND, clock } from '../../host.ts';
 import type { Detail } from '../../progress.ts';
-import { AGENT_FACT } from '../agent/scripts.ts';
 import { ON_TRIAL } from '../agent/trial.ts';
 import { type NewAgent, updateAgent } from '../agent/update.ts';
-import { type Facts, factsIn, NODE_FACTS, OTHER_FACTS, sayingsIn } from '../facts.ts';
+import { type Facts, factsIn, sayingsIn } from '../facts.ts';
 import type { Machine } from '../machine.ts';
 import { type Offer, offering, takenOf } from '../offer.ts';
+import { script } from '../script.ts';
 import type { RemoteResult, Ssh } from '../ssh.ts';
 import { statusOf, untilReady } from '../until-ready.ts';
 import { installing } from './change-scripts.ts';
 import { type Changes, changesIn, examining } from './examine.ts';
 import type { HostPackage } from './make-package.ts';
-import { PACKAGE } from './package-scripts.ts';
 
 export interface AdoptOptions {
   readonly packageFor: (base: BaseName) => Promise<HostPackage>;
@@ -34,13 +33,6 @@ export interface Adopted {
   readonly changes?: Changes;
 }
 
-/** The other facts are twenty programs, in each rollout with nothing to do. */
-const LOOK_SCRIPT = `${NODE_FACTS}
-adopted=$(dpkg-query --show --showformat '\${db:Status-Status} \${Version}' ${PACKAGE} 2>/dev/null)
-fact adopted echo "$adopted"
-${AGENT_FACT}
-[ "\${adopted% *}" != installed ] || exit 0
-${OTHER_FACTS}`;
 const LOOK_LIMIT_MS = 60_000;
 /** apt may fetch its lists, by a slow line. */
 const EXAMINE_LIMIT_MS = 300_000;
@@ -54,7 +46,7 @@ export async function adopt(
   options: AdoptOptions,
   report: Report,
 ): Promise<Adopted> {
-  const look = { script: LOOK_SCRIPT, whenAlone: 'end' } as const;
+  const look = { script: script('adopt-look.sh'), whenAlone: 'end' } as const;
   const { stdout } = await ssh.run(machine, look, { asRoot: true, timeoutMs: LOOK_LIMIT_MS });
   const nowSeconds = Math.floor(clock.wallClock().getTime() / 1000);
   const facts = factsIn(stdout, { nowSeconds, meshRange: options.meshRange });

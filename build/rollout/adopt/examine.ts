@@ -1,48 +1,15 @@
 /** What it would change on a machine to become a node: a script that only looks, and what its words mean. Pure. */
 import { COMMAND } from '../../host.ts';
-import { FACT, sayingsIn } from '../facts.ts';
+import { sayingsIn } from '../facts.ts';
 import type { RemoteProgram } from '../remote-program.ts';
+import { script } from '../script.ts';
 import type { RemoteResult } from '../ssh.ts';
 import { type HostSoftware, pathsOf } from './host-software.ts';
-import { PACKAGE } from './package-scripts.ts';
-
-/** apt as all steps of an adoption use it: nobody is there to answer. */
-export const APT =
-  'apt-get --yes --quiet --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold';
-
-const OWN_FILES = `/var/lib/dpkg/info/${PACKAGE}.list`;
-
-const SCRIPT = `
-export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
-${FACT}
-packages=$1 files=$2 units=$3 fresh=$4
-absent=
-for package in $packages; do
-  [ "$(dpkg-query --show --showformat '\${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || absent="$absent $package"
-done
-# Cut off in the middle: apt does nothing else before that is finished, and what it would change was said before.
-case $(dpkg-query --show --showformat '\${db:Status-Status}' ${PACKAGE} 2>/dev/null) in '' | installed) ;; *) absent= ;; esac
-simulate() { [ -z "$absent" ] || ${APT} --simulate install $absent 2>&1; }
-# The lists of a machine may be from another month.
-if [ "$fresh" = fresh ] && ! simulate >/dev/null; then ${APT} update >/dev/null 2>&1; fi
-fact apt simulate
-present() {
-  printf '%s\\n' "$files" | while IFS= read -r file; do
-    [ -e "$file" ] || [ -L "$file" ] || continue
-    grep -qxF "$file" ${OWN_FILES} || printf '%s\\n' "$file"
-  done
-}
-fact present present
-fact busy systemctl is-active $units
-fact keys sshd -T
-fact ports ss --no-header --listening --tcp --udp --numeric
-fact firewalls systemctl is-active ufw.service firewalld.service
-`;
 
 /** @param refresh whether apt may fetch the lists of its sources when they lack something */
 export function examining(software: HostSoftware, refresh: boolean): RemoteProgram {
   const lists = [software.packages.join(' '), pathsOf(software).join('\n'), RIVALS.join(' ')];
-  return { script: SCRIPT, args: [...lists, refresh ? 'fresh' : ''], whenAlone: 'end' };
+  return { script: script('adopt-examine.sh'), args: [...lists, refresh ? 'fresh' : ''], whenAlone: 'end' };
 }
 
 /** Of packages that the agent's own engines cannot run beside. */

@@ -2,14 +2,6 @@
 import { z } from 'zod';
 import { holds } from '../../../settings/netplan-rules.ts';
 
-/** For a script with `fact`. With systemd-resolved, /etc/resolv.conf names only the machine itself. */
-export const NETWORK_FACTS = `
-fact links ip -json -details address show
-fact routes4 ip -json -4 route show
-fact routes6 ip -json -6 route show
-fact resolvers cat /etc/resolv.conf /run/systemd/resolve/resolv.conf
-`;
-
 const address = z.union([z.ipv4(), z.ipv6()]);
 const linksSchema = z.array(
   z.object({
