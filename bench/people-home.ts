@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { HOME_STORE } from '../agent/base/config/home.ts';
 import { DEFAULT_SETTINGS } from '../agent/base/config/settings.ts';
 import { OF_NODES } from '../agent/workloads/home/plan.ts';
-import { files } from '../build/host.ts';
+import { files, sourceFiles } from '../build/host.ts';
 import { chooseAccelerator } from '../qemu/accel.ts';
 import { asUser, type Pair, pairOptions, shareHomes } from '../test/cluster/home/pair.ts';
 import type { Machine } from '../test/cluster/machines.ts';
@@ -22,21 +22,7 @@ const loads = (mbit: number) => [
 /** Mbit/s. Emulated processors are at least twenty times slower, and their cipher has no vector instructions. */
 const LINK = { kvm: 1000, tcg: 20 };
 
-/** Prints its time in ms. The first file waits for the end of the server's grace time. */
-const WRITER = `import os, sys, time
-count, blocks, size = map(int, sys.argv[1:])
-block = os.urandom(size)
-os.mkdir('/mnt/anna/bench')
-os.chdir('/mnt/anna/bench')
-open('first', 'w').close()
-began = time.monotonic()
-for name in range(count):
-    with open(str(name), 'wb', buffering=0) as file:
-        for _ in range(blocks):
-            file.write(block)
-        os.fsync(file)
-print((time.monotonic() - began) * 1000)
-`;
+const WRITER = sourceFiles.text(new URL('./people-writer.py', import.meta.url));
 const LOAD_MS = 20 * 60_000;
 
 /** @returns rows without a head: what, figure, aim, verdict */

@@ -1,7 +1,11 @@
 import { createHash } from 'node:crypto';
+import * as path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { type BuildFailure, build, formatMessagesSync } from 'esbuild';
+import { ROOT } from '../../bin/installation.mjs';
 import release from '../../bin/node-release.json' with { type: 'json' };
 import { OperatorError } from '../errors.ts';
+import { sourceFiles } from '../host.ts';
 import { type LockedTree, withLockedTree } from './locked-tree.ts';
 
 /** Stands for the build id until the text that it is the digest of exists. */
@@ -44,7 +48,12 @@ async function bundleIn(tree: LockedTree, version: string): Promise<Bundle> {
       // One character beyond Latin-1 would make V8 keep the whole text with two bytes for each.
       charset: 'ascii',
       logLevel: 'silent',
-      define: { CLUSTEROS_VERSION: JSON.stringify(version), CLUSTEROS_BUILD: JSON.stringify(BUILD_MARK) },
+      define: {
+        CLUSTEROS_VERSION: JSON.stringify(version),
+        CLUSTEROS_BUILD: JSON.stringify(BUILD_MARK),
+        // As a string: for an object, esbuild adds a call to every module.
+        CLUSTEROS_SCRIPTS: JSON.stringify(JSON.stringify(agentScripts())),
+      },
       // Libraries in CommonJS ask for Node's own modules with require(). Undici takes HTTP/2 if it is there, and
       // loading it costs 3 MB.
       banner: {
@@ -71,6 +80,15 @@ async function bundleIn(tree: LockedTree, version: string): Promise<Bundle> {
       cause,
     });
   }
+}
+
+/** For agent/base/host/embedded.ts: the texts by their paths below agent/. */
+function agentScripts(): Record<string, string> {
+  const folder = path.join(ROOT, 'agent');
+  const names = sourceFiles.namesBelow(folder).filter((name) => /(?<!\btest(ing|data)\/.*)\.sh$/.test(name));
+  return Object.fromEntries(
+    names.map((name) => [name, sourceFiles.text(pathToFileURL(path.join(folder, name)))]),
+  );
 }
 
 /** The id depends on the bundle and on Node alone: a commit that changes neither gives the same agent. */

@@ -3,56 +3,13 @@
  * only the environment selects one. What a profile changes lies below the layers, as what Ubuntu's packages bring does.
  */
 import { OperatorError } from '../errors.ts';
+import { sourceFiles } from '../host.ts';
 import { BASES, type BaseProfile, type TestProfile } from './bases.ts';
 
 export const TEST_PROFILE_VARIABLE = 'CLUSTEROS_TEST_PROFILE';
 
-const AS_ON_24_04 = `echo 'link_in_boot = yes' >/etc/kernel-img.conf
-rm -f /vmlinuz /vmlinuz.old /initrd.img /initrd.img.old
-for kernel in /boot/vmlinuz-*; do linux-update-symlinks install "\${kernel#/boot/vmlinuz-}" "$kernel"; done
-
-systemctl disable ssh.service
-systemctl enable ssh.socket
-
-echo '%admin ALL=(ALL) ALL' >>/etc/sudoers
-
-cat >/etc/cloud/cloud.cfg.d/90_dpkg.cfg <<'END'
-datasource_list: [NoCloud, ConfigDrive, OVF, None]
-END
-cat >/etc/cloud/cloud.cfg.d/00_ubuntu.cfg <<'END'
-system_info:
-  network:
-    renderers: [netplan, eni, sysconfig]
-    activators: [netplan, eni, network-manager, networkd]
-END
-`;
-
-const AS_ON_26_04 = `divert() {
-  dpkg-divert --quiet --local --no-rename --divert "$1.replaced" --add "$1"
-  cp -a "$1" "$1.replaced"
-  ln -sf "$2" "$1"
-}
-# Ubuntu keeps these three of GNU's.
-for program in /usr/lib/cargo/bin/coreutils/*; do
-  name=\${program##*/}
-  case $name in cp | mv | rm) continue ;; esac
-  ! dpkg-query --listfiles coreutils | grep -qxF "/usr/bin/$name" || divert "/usr/bin/$name" "$program"
-done
-divert /usr/bin/sudo /usr/bin/sudo-rs
-
-# Debian has no profile for wg. The others would only take time to compile.
-find /etc/apparmor.d -maxdepth 1 -type f -delete
-cat >/etc/apparmor.d/wg <<'END'
-include <tunables/global>
-profile wg /usr/bin/wg flags=(attach_disconnected) {
-  include <abstractions/base>
-  capability net_admin,
-  network,
-  /usr/bin/wg mr,
-  /etc/wireguard/** rw,
-}
-END
-`;
+const AS_ON_24_04 = sourceFiles.script(new URL('./test-profiles/like-24.04.sh', import.meta.url));
+const AS_ON_26_04 = sourceFiles.script(new URL('./test-profiles/like-26.04.sh', import.meta.url));
 
 const PROFILES: readonly TestProfile[] = [
   // Ubuntu's initramfs always has BusyBox in place of klibc's programs.

@@ -2,7 +2,7 @@
  * Whether containers on this machine can run pods. A container brings its own programs along, but the kernel is the
  * machine's, and no container may load a module.
  */
-import { SUDO_COMMAND, tryRun } from '../host.ts';
+import { SUDO_COMMAND, sourceFiles, tryRun } from '../host.ts';
 
 /** What k3s uses of the kernel, by the word that {@link TRIAL} prints when it is missing. */
 const NEEDS: Readonly<Record<string, { readonly lacks: string; readonly fix: string }>> = {
@@ -24,19 +24,7 @@ const NEEDS: Readonly<Record<string, { readonly lacks: string; readonly fix: str
   ),
 };
 
-/** For sh in a network of its own, as one that may change it. Control groups: cgroups(7), version 2 first. */
-export const TRIAL = `
-ip link set lo up || exit 1
-grep -qw overlay /proc/filesystems || echo overlay
-ip link add pods-bridge type bridge || echo bridge
-ip link add pods-vxlan type vxlan id 1 dstport 8472 || echo vxlan
-[ -e /proc/sys/net/bridge/bridge-nf-call-iptables ] || echo br_netfilter
-for name in cpu cpuset memory pids; do
-  grep -qsw "$name" /sys/fs/cgroup/cgroup.controllers ||
-    awk -v "name=$name" '$1 == name && $4 == 1 { found = 1 } END { exit !found }' /proc/cgroups || echo "$name"
-done
-exit 0
-`;
+export const TRIAL = sourceFiles.script(new URL('./try-pods.sh', import.meta.url));
 
 export interface PodsVerdict {
   readonly ok: boolean;

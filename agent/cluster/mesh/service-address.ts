@@ -1,5 +1,5 @@
 /** Service addresses: the kernel removes them after a time. */
-import { createDialogue } from '../../base/host.ts';
+import { createDialogue, embeddedScript } from '../../base/host.ts';
 import { interfaceError } from './interface.ts';
 
 /** The kernel looks at the lifetimes of addresses up to a second late (inet_check_lifetime, net/ipv4/devinet.c). */
@@ -10,21 +10,7 @@ const KERNEL_LATE_MS = 1_000;
  * would assign an expired address; so the seconds are counted here, from the start of this very process: field 22 of
  * /proc/self/stat, in hundredths of a second since boot (proc(5)). A line is: address, interface, the end in the same unit.
  */
-const HOLD = `
-while read -r address interface end; do
-  said=$(
-    exec 2>&1
-    read -r stat < /proc/self/stat
-    set -- \${stat##*) }
-    seconds=$(((end - \${20}) / 100))
-    [ "$seconds" -gt 0 ] || exit 0
-    # IPv6 would wait a second for other owners, and take a preferred address as the source of our own connections.
-    case $address in *:*) set -- 0 nodad noprefixroute ;; *) set -- "$seconds" ;; esac
-    exec ip address replace "$address" dev "$interface" valid_lft "$seconds" preferred_lft "$@"
-  )
-  printf '%s\\n%s\\n.\\n' "$?" "$said"
-done
-`;
+const HOLD = 'cluster/mesh/hold-address.sh';
 
 interface AddressHolder {
   /**
@@ -40,7 +26,7 @@ interface AddressHolder {
 
 /** Several times in each lease: the shell that starts `ip` stays. @param name of the interface */
 export function createAddressHolder(name: string): AddressHolder {
-  const shell = createDialogue(['sh', '-uc', HOLD]);
+  const shell = createDialogue(['sh', '-uc', embeddedScript(HOLD)]);
   return {
     async hold(address, untilMs) {
       const end = Math.floor((untilMs - KERNEL_LATE_MS) / 10);

@@ -1,6 +1,6 @@
 /** What `cluster test` does with Kubernetes, as its users do. */
 import { z } from 'zod';
-import type { RunResult } from '../../host.ts';
+import { type RunResult, sourceFiles } from '../../host.ts';
 import type { RunningNode } from '../cluster.ts';
 import { NOT_STOPPED } from './guest.ts';
 import { failedFor, type Outcome, skipped } from './outcome.ts';
@@ -105,22 +105,11 @@ export const exec = withPods(async ({ kubectl }, pods) => {
   return reasons;
 });
 
-/** Any free port: kubectl says which. */
-const FORWARD = `set -eu
-out=$(mktemp)
-kubectl port-forward --namespace ${NAMESPACE} "$1" :${PORT} >"$out" &
-trap 'kill $!; rm "$out"' EXIT
-for _ in $(seq 100); do
-  port=$(sed -n 's/.* 127.0.0.1:\\([0-9]*\\) .*/\\1/p' "$out")
-  [ -z "$port" ] || break
-  sleep 0.2
-done
-shift
-"$@" "http://127.0.0.1:$port"`;
+const FORWARD = sourceFiles.script(new URL('./forward-port.sh', import.meta.url));
 
 export const forward = withPods(async ({ site, server }, pods) => {
   const pod = pods.find(({ node }) => node !== server.name) ?? pods[0];
-  const argv = ['sh', '-c', FORWARD, 'sh', `pod/${pod?.name}`, ...fetchArgv([])];
+  const argv = ['sh', '-c', FORWARD, 'sh', NAMESPACE, `pod/${pod?.name}`, `${PORT}`, ...fetchArgv([])];
   const answer = await onNode(site, server, argv, { timeoutMs: LIMIT_MS });
   return answer.stdout.trim() === pod?.node ? [] : [saidBy(answer)];
 });
