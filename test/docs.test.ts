@@ -95,9 +95,6 @@ test('every relative link in Markdown leads to a file, and to a heading if it na
   assert.deepEqual(broken, []);
 });
 
-/** Comments of layers name these pages of docs/guides/. To change a file of a layer changes its digest. */
-const FORMER_NAMES_IN_LAYERS = ['docs/docker.md', 'docs/time.md'];
-
 test('every page that the source names exists', () => {
   const files = globSync(['*.md', `${FOLDERS}/**/*`, 'pulumi/{,example/}*.ts'], {
     cwd: ROOT,
@@ -108,7 +105,6 @@ test('every page that the source names exists', () => {
   const missing = files.flatMap((file) =>
     captured(read(file), /(?<![\w/])(docs\/[a-z/-]+\.md)\b/g)
       .filter((page) => !existsSync(path.join(ROOT, page)))
-      .filter((page) => !(file.includes('/image-layers/') && FORMER_NAMES_IN_LAYERS.includes(page)))
       .map((page) => `${path.relative(ROOT, file)}: ${page}`),
   );
   assert.deepEqual(missing, []);

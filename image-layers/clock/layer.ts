@@ -1,7 +1,7 @@
 import { defineLayer } from '../folder.ts';
 
 /**
- * munge needs clocks that agree. See docs/time.md.
+ * munge needs clocks that agree. See docs/guides/time.md.
  *
  * - The agent writes chrony's sources to /run/clusteros/time. Where that folder is missing, it leaves the time alone.
  * - The agent touches /usr/lib/clock-epoch: at boot systemd advances a clock that is earlier than this file (systemd(1)).
