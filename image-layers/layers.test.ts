@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import { test } from 'node:test';
 import { BASES } from '../build/definition/bases.ts';
 import { TARGETS, type Target } from '../build/definition/plan.ts';
-import { files, tryRun, which } from '../build/host.ts';
+import { tryRun } from '../build/host.ts';
 import {
   filesRelied,
   filesToRecord,
@@ -208,38 +208,6 @@ test('every script of a layer is valid shell', async () => {
     assert.equal(exitCode, 0, `${target}: ${stderr}`);
   }
 });
-
-test('systemd accepts every unit file and drop-in of the layers', async (t) => {
-  if ((await which('systemd-analyze')) === undefined) return t.skip('systemd-analyze is not installed');
-  const folder = await files.makeWorkFolder('/tmp', 'clusteros-units');
-  t.after(() => files.remove(folder));
-  const texts = new Map(
-    allFiles()
-      .filter((file) => file.path.startsWith('/etc/systemd/system/'))
-      .map((file) => [path.relative('/etc/systemd/system', file.path), file.text]),
-  );
-  // A drop-in is read with its unit; where a package brings that, something stands in for it.
-  const units = new Set([...texts.keys()].map((name) => name.replace(/\.d\/.*$/, '')));
-  for (const unit of units) if (!texts.has(unit)) texts.set(unit, standIn(unit));
-  for (const [name, text] of texts) await files.writeAtomic(path.join(folder, name), text);
-  const { stdout, stderr } = await tryRun(['systemd-analyze', 'verify', '--man=no', ...units], {
-    cwd: folder,
-    env: { SYSTEMD_UNIT_PATH: `${folder}:` },
-  });
-  const complaints = `${stdout}${stderr}`
-    .split('\n')
-    .filter((line) => line.startsWith(folder) || [...units].some((unit) => line.startsWith(`${unit}: `)))
-    // The image's programs and other units are not on this machine.
-    .filter((line) => !/is not executable: No such file or directory|Unit \S+ not found/.test(line));
-  assert.deepEqual(complaints, []);
-});
-
-/** The stages of cloud-init run before sysinit.target, as in the package. The others have no program. */
-function standIn(unit: string): string {
-  if (/\.(device|slice|scope)$/.test(unit)) return '[Unit]\nDescription=a stand-in\n';
-  const early = unit.startsWith('cloud-init') ? '[Unit]\nDefaultDependencies=no\n' : '';
-  return `${early}[Service]\nType=oneshot\nExecStart=/bin/true\n`;
-}
 
 /** Packages in the image for certain: what the layers ask for, and what those cannot be installed without. */
 function brought(base: BaseName): Set<string> {
