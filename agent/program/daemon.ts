@@ -104,7 +104,7 @@ export async function runDaemon({
       mark = newMark;
       facts = await readFacts(paths, environment, { mayCreateIdentity, before: facts });
       mayCreateIdentity &&= !settlesIdentity(facts);
-      if (facts.identityCreated) log.info('made a new identity');
+      if (facts.identityCreated) log.info('created a new identity');
       if (facts.settings.settings) log.setLevel(facts.settings.settings.log.level);
     }
     cluster?.takeFacts(facts);
@@ -153,7 +153,7 @@ function createPublisher(paths: Paths, log: Log): (document: StatusDocument) => 
   return async (document) => {
     await writeLastKnown(paths, document, document.timers?.answerMs ?? ANSWER_MS).catch((error: unknown) => {
       if (lastKnownFailure !== String(error))
-        log.warning('the last known status could not be written', { reason: String(error) });
+        log.warning('could not write the last known status', { reason: String(error) });
       lastKnownFailure = String(error);
     });
     await show(renderIssue(document)).then(
@@ -162,7 +162,7 @@ function createPublisher(paths: Paths, log: Log): (document: StatusDocument) => 
       },
       (error: unknown) => {
         if (consoleFailure !== String(error))
-          log.warning('the console could not be written', { reason: String(error) });
+          log.warning('could not write to the console', { reason: String(error) });
         consoleFailure = String(error);
       },
     );

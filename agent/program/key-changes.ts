@@ -76,7 +76,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
     else
       events.record({
         kind: 'node.enrolled',
-        summary: `gave the cluster key to the machine at ${peer.address}, by the token ${peer.token}`,
+        summary: `sent the cluster key to the machine at ${peer.address}, which enrolled with the token ${peer.token}`,
         node: peer.id,
         details: { address: peer.address, token: peer.token },
       });
@@ -90,7 +90,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
     const answer = await answerRekey({ etcd, fingerprints }, id, replacedKey);
     events.record({
       kind: 'key.given',
-      summary: `gave the new cluster key to a node at ${address} that was away when it was changed`,
+      summary: `sent the new cluster key to a node at ${address} that missed the rotation`,
       node: id,
       details: { address, from: replacedKey, to: answer.newFingerprint },
     });

@@ -54,7 +54,7 @@ function unwritten(problem: string | undefined): FoundCondition[] {
       code: 'events.unwritten',
       state: 'failed',
       summary: `events are kept in memory only: ${problem}`,
-      endedBy: 'free some space on the disk, or check why it cannot be written: dmesg',
+      endedBy: 'free some disk space, or check dmesg for write errors',
     },
   ];
 }

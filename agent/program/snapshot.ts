@@ -41,7 +41,7 @@ const STARTING: FoundCondition = {
   code: 'agent.starting',
   state: 'waiting',
   summary: 'the agent has just started',
-  endedBy: 'a few seconds',
+  endedBy: 'no action needed',
 };
 
 export function createSnapshots(deps: SnapshotsDeps): Snapshots {
@@ -99,7 +99,7 @@ function withHalt(
     code: 'node.stopping',
     state: 'waiting',
     summary: `${why.summary}; its services are being stopped`,
-    endedBy: 'a few seconds',
+    endedBy: 'no action needed',
   };
   return [stopping, ...found];
 }

@@ -77,7 +77,7 @@ function said(path: string, status: number, body: unknown): AgentError {
   }
   const told = typeof error?.message === 'string' ? error.message : undefined;
   if (status === 400 && told !== undefined) {
-    return new AgentError({ code: 'usage', exit: 'usage', message: told, fix: 'node-agent --help' });
+    return new AgentError({ code: 'usage', exit: 'usage', message: told, fix: 'see node-agent --help' });
   }
   if (error?.code === 'internal') {
     return new AgentError({
@@ -93,7 +93,7 @@ function said(path: string, status: number, body: unknown): AgentError {
       code: 'agent.not-ready',
       exit: 'notDone',
       message: told,
-      fix: 'node-agent status says what it waits for',
+      fix: 'run node-agent status to see what the agent is waiting for',
     });
   }
   return new AgentError({
@@ -101,7 +101,7 @@ function said(path: string, status: number, body: unknown): AgentError {
     exit: 'notRunning',
     message: `the agent returned HTTP ${status} for ${path}`,
     evidence: told,
-    fix: 'the agent may have another version than this program: systemctl restart node-agent',
+    fix: 'run systemctl restart node-agent: the running agent may be a different version',
   });
 }
 
@@ -109,10 +109,10 @@ function isExit(value: unknown): value is ExitName {
   return typeof value === 'string' && Object.hasOwn(EXIT_CODES, value);
 }
 
-const RUNS_IT = 'systemctl status node-agent; systemctl start node-agent';
+const RUNS_IT = 'check systemctl status node-agent, then run systemctl start node-agent';
 /** A command continues after its client has left. */
 const ORDER_UNDER_WAY =
-  'it may still carry out the command: check node-agent status and node-agent events first';
+  'check node-agent status and node-agent events before retrying: the command may still complete';
 
 /** @param lateFix what to do when it took the question and its time is up */
 function unanswered(socket: string, cause: unknown, timeoutMs?: number, lateFix = RUNS_IT): AgentError {

@@ -100,7 +100,7 @@ async function events({ events: source, now }: ApiParts, { query, signal }: Requ
   if (source === undefined) return absent('events');
   const from = parseSince(query.get('since') ?? '', now());
   if (from === undefined) {
-    return refusal(400, 'api.bad-query', 'since: expected 90s, 15m, 1h, 7d, a time in ISO 8601, or seq:N');
+    return refusal(400, 'api.bad-query', 'since: expected 90s, 15m, 1h, 7d, an ISO 8601 time, or seq:N');
   }
   if (query.get('follow') !== '1') return ok({ events: await source.since(from) });
   return { status: 200, body: undefined, stream: followFrom(source, from, signal) };

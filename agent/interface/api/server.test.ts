@@ -177,6 +177,6 @@ test('a command that times out may still continue, and is not to be repeated', a
   t.after(() => listener.close());
   await assert.rejects(order(paths.socket, '/v1/snapshots', {}, 200), {
     code: 'agent.no-answer',
-    fix: /may still carry out the command/,
+    fix: /the command may still complete/,
   });
 });

@@ -39,8 +39,8 @@ export async function refuseSecondAgent(paths: Paths): Promise<void> {
   throw new AgentError({
     code: 'agent.already-running',
     exit: 'alreadyRunning',
-    message: `another agent answers on ${paths.socket}`,
-    fix: 'systemctl status node-agent',
+    message: `another agent is already listening on ${paths.socket}`,
+    fix: 'check systemctl status node-agent',
   });
 }
 

@@ -19,7 +19,7 @@ export async function beforeShutdown(context: Context, options: Options): Promis
       return printResult(context, options, { running }, () =>
         running.length === 0
           ? 'this node is drained'
-          : `${waitSeconds} s have passed; shutting down with ${words}`,
+          : `timed out after ${waitSeconds} s; shutting down with ${words}`,
       );
     }
     if (words !== told)

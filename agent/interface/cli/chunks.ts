@@ -13,7 +13,7 @@ export async function chunks(
 ): Promise<void> {
   const found = await files.readLinked(file, LARGEST);
   if (found === undefined)
-    throw new AgentError({ code: 'usage', exit: 'usage', message: `there is no file ${file}` });
+    throw new AgentError({ code: 'usage', exit: 'usage', message: `${file} not found` });
   printResult(context, options, { chunks: chunksOf(found.bytes) }, (it) =>
     it.chunks.map(({ id, length }) => `${id} ${length}`).join('\n'),
   );

@@ -1,7 +1,7 @@
 import { type CommandSet, YES } from './command-row.ts';
 
 const waits = (usual: string) =>
-  ['--wait <time>', 'how long to wait for running jobs before ending them', usual] as const;
+  ['--wait <time>', 'how long to wait for running jobs before killing them', usual] as const;
 
 export const CLUSTER_COMMANDS: CommandSet = {
   groups: {
@@ -13,7 +13,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
   rows: [
     {
       name: 'status',
-      summary: 'show the state of this node and its cluster, what they wait for, and how to resolve it',
+      summary: 'show the state of this node and its cluster, and how to fix problems',
       examples: ['node-agent status', 'node-agent status --json'],
       load: async () => (await import('./status.ts')).status,
     },
@@ -35,7 +35,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
       examples: ['node-agent events --since 1h', 'node-agent events -f', 'node-agent events -f --json'],
       options: [
         ['-f, --follow', 'follow new entries until Ctrl-C'],
-        ['--since <when>', 'start from: 15m, 1h, 7d ago, a time in ISO 8601, or seq:N'],
+        ['--since <when>', 'show entries since 15m, 1h or 7d ago, an ISO 8601 time, or seq:N'],
       ],
       load: async () => (await import('./events.ts')).events,
     },
@@ -64,7 +64,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
       options: [
         ['--ttl <time>', 'how long the token is valid', '24h'],
         ['--uses <number>', 'how many machines can join with it', '1'],
-        ['--note <text>', 'description for token list'],
+        ['--note <text>', 'description, shown by token list'],
       ],
       examples: [
         'sudo node-agent token create',
@@ -87,7 +87,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
     },
     {
       name: 'evict',
-      summary: 'remove a node from the cluster and refuse its identity',
+      summary: 'remove a node from the cluster and block it from rejoining',
       args: '<node>',
       options: [['--revoke-tokens', 'revoke all enrolment tokens too'], waits('0'), YES],
       examples: ['sudo node-agent evict node-3', 'sudo node-agent evict 7Yk2 --yes --revoke-tokens'],
@@ -95,7 +95,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
     },
     {
       name: 'readmit',
-      summary: 'let an evicted node come back',
+      summary: 'allow an evicted node to rejoin',
       args: '<node>',
       examples: ['sudo node-agent readmit node-3'],
       load: async () => (await import('./membership.ts')).readmit,
@@ -121,9 +121,9 @@ export const CLUSTER_COMMANDS: CommandSet = {
     },
     {
       name: 'role restore',
-      summary: 'let a role start with an older state when no node with the newest state can be started',
+      summary: 'start a role from an older state when every node with the newest state is lost',
       args: '<role>',
-      options: [['--older', 'lose the changes that only those nodes have'], YES],
+      options: [['--older', 'discard the changes that only the lost nodes have'], YES],
       examples: ['sudo node-agent role restore slurm-controller --older'],
       load: async () => (await import('./role.ts')).roleRestore,
     },
@@ -143,7 +143,7 @@ export const CLUSTER_COMMANDS: CommandSet = {
     },
     {
       name: 'reset',
-      summary: 'leave the cluster and remove all state of this node; the image stays',
+      summary: "leave the cluster and erase this node's state; the image stays",
       options: [waits('10m'), YES],
       examples: ['sudo node-agent reset --yes'],
       load: async () => (await import('./membership.ts')).reset,
@@ -199,7 +199,7 @@ export const TOOL_COMMANDS: CommandSet = {
       summary: 'install from a live medium: choose a disk, write the system, verify it',
       hidden: true,
       options: [
-        ['--source <folder>', 'where install.json is', '/run/clusteros/medium/install'],
+        ['--source <folder>', 'folder that contains install.json', '/run/clusteros/medium/install'],
         [
           '--medium <devices>',
           'devices that the live system runs from, separated by commas; never written to',
@@ -213,7 +213,7 @@ export const TOOL_COMMANDS: CommandSet = {
     },
     {
       name: 'netplan',
-      summary: 'print a network-config as a file for netplan; started by systemd',
+      summary: 'convert a network-config to a netplan file; started by systemd',
       hidden: true,
       args: '<file>',
       examples: ['sudo node-agent netplan /var/lib/cloud/clusteros-network-config'],
@@ -221,7 +221,7 @@ export const TOOL_COMMANDS: CommandSet = {
     },
     {
       name: 'chunks',
-      summary: 'list the chunks of a file, so that an update sends only the others',
+      summary: 'list the chunks of a file, so that an update sends only the missing ones',
       hidden: true,
       args: '<file>',
       examples: ['node-agent chunks /usr/local/bin/node-agent'],

@@ -14,7 +14,7 @@ export function completionRow(program: Command): CommandRow {
         code: 'usage',
         exit: 'usage',
         message: `unknown shell ${given}; expected ${SHELLS.join(', ')}`,
-        fix: 'node-agent completion bash',
+        fix: 'name the shell: node-agent completion bash',
       });
     }
     const script = completionScript(shell, program.name(), commandTree(program));
@@ -22,7 +22,7 @@ export function completionRow(program: Command): CommandRow {
   };
   return {
     name: 'completion',
-    summary: 'print the completion script for bash, zsh or fish; images have them installed',
+    summary: 'print the completion script for bash, zsh or fish; preinstalled in images',
     args: '<shell>',
     examples: ['source <(node-agent completion bash)', 'node-agent completion fish | source'],
     load: async () => completion,

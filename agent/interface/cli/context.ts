@@ -94,9 +94,9 @@ function inWords<T>(document: T, text: (document: T) => string): string {
     throw new AgentError({
       code: 'agent.strange-answer',
       exit: 'notRunning',
-      message: 'the agent sent an answer that this program cannot read',
+      message: 'invalid response from the agent',
       evidence: String(cause),
-      fix: 'the agent may have another version: systemctl restart node-agent; --json prints the answer',
+      fix: 'run systemctl restart node-agent: the running agent may be a different version; --json prints the response',
       cause,
     });
   }

@@ -40,7 +40,7 @@ async function follow({ paths, print }: Context, { json, since }: EventsOptions)
       if (!heard || !(error instanceof AgentError) || error.exit !== 'notRunning') throw error;
     }
     if (stop.aborted) return;
-    if (!told) print('stderr', 'the agent has stopped; new events appear when it is back\n');
+    if (!told) print('stderr', 'the agent has stopped; waiting for it to restart\n');
     told = true;
     await clock.pause(AGAIN_MS, stop);
   }

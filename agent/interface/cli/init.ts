@@ -26,7 +26,7 @@ function summaryOf({ identity, identityCreated, key, settings, seed, storage }: 
   for (const part of [identity, key, storage]) if (part instanceof AgentError) throw part;
   if (settings.problems !== undefined) throw configError(settings.problems);
   if (identity === undefined || identity instanceof AgentError || key instanceof AgentError) {
-    throw new Error('an identity was neither made nor refused');
+    throw new Error('an identity was neither created nor refused');
   }
   return {
     ...publicPart(identity),

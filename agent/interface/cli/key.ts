@@ -24,7 +24,7 @@ export async function keyRotate(context: Context, options: YesOptions): Promise<
 export async function keyShow(context: Context, options: YesOptions): Promise<void> {
   const key = await heldKey('node-agent key show', () => loadKey(context.paths.state));
   await confirm(context, options.yes, {
-    about: `The cluster key ${fingerprint(key)} will be shown. Whoever has it can join the cluster and read what it encrypts.`,
+    about: `The cluster key ${fingerprint(key)} will be shown. Anyone who has it can join the cluster and decrypt its traffic.`,
     command: 'node-agent key show',
   });
   const document = { key: key.toString('base64'), fingerprint: fingerprint(key) };
@@ -43,7 +43,7 @@ export async function heldKey<T>(command: string, load: () => Promise<T | undefi
       code: 'key.root',
       exit: 'storage',
       message: 'only root may read the cluster key',
-      fix: `sudo ${command}`,
+      fix: `run sudo ${command}`,
     });
   }
   const key = await load();
@@ -52,6 +52,6 @@ export async function heldKey<T>(command: string, load: () => Promise<T | undefi
     code: 'key.none',
     exit: 'notDone',
     message: 'this node holds no cluster key',
-    fix: 'node-agent status says how to give it one',
+    fix: 'run node-agent status to see how to provide the key',
   });
 }

@@ -50,6 +50,6 @@ function wrong(word: string): AgentError {
     code: 'label.wrong',
     exit: 'usage',
     message: `invalid label change: ${JSON.stringify(word.slice(0, 80))}`,
-    fix: 'KEY=VALUE sets a label, KEY- removes it: lower-case letters, digits and inner . _ - in the key, at most 63 each',
+    fix: 'use KEY=VALUE to set a label and KEY- to remove it; a key has lower-case letters, digits and inner . _ -; key and value have at most 63 characters each',
   });
 }

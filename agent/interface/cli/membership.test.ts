@@ -264,19 +264,22 @@ test('slurm drain requires a reason, and lists the jobs it waits for', async (t)
   await assert.rejects(run('slurm', 'drain', 'n2', '--reason', 'a\nb'), { exit: 'usage' });
   assert.deepEqual(asked, []);
   const text = await run('slurm', 'drain', 'n2', '--reason', 'new disk', '--wait');
-  assert.equal(text, 'waiting for jobs on n2: 17 (nap, alice)\ndrained, and no job runs there\n');
+  assert.equal(text, 'waiting for jobs on n2: 17 (nap, alice)\ndrained, and no job is running there\n');
   assert.deepEqual(asked, [['n2', 'new disk']]);
 });
 
 test('slurm lost shows the outcome of each job that a crash removed', async (t) => {
   const { run } = await station(t);
   const text = await run('slurm', 'lost');
-  assert.match(text, /^17 +nap +20001 +2026-01-01T00:00:00Z +submitted again as 10018$/m);
+  assert.match(text, /^17 +nap +20001 +2026-01-01T00:00:00Z +resubmitted as 10018$/m);
   assert.match(text, /^18 +- +- +2026-01-01T00:00:00Z +lost: not saved in time$/m);
   assert.equal(JSON.parse(await run('slurm', 'lost', '--json')).jobs.length, 2);
 });
 
 test('a shutdown names the jobs and pods that outlast its limit, and continues', async (t) => {
   const { run } = await station(t);
-  assert.match(await run('before-shutdown'), /1 s have passed; shutting down with job 17, pod lab\/web\n$/);
+  assert.match(
+    await run('before-shutdown'),
+    /timed out after 1 s; shutting down with job 17, pod lab\/web\n$/,
+  );
 });

@@ -56,7 +56,9 @@ export async function leave(context: Context, options: LeaveOptions) {
 }
 
 function jobsGet(wait: string): string {
-  return wait === '0' ? 'Jobs running here end at once.' : `Jobs running here have ${wait} to finish.`;
+  return wait === '0'
+    ? 'Jobs running here are killed immediately.'
+    : `Jobs running here have ${wait} to finish.`;
 }
 
 /** @returns nothing for `0` @throws AgentError `usage` */
@@ -81,7 +83,7 @@ export async function evict(context: Context, options: EvictOptions, [node = '']
   const wait = waitOf(options);
   const member = findMember(await askMembers(context), node);
   await confirm(context, options.yes, {
-    about: `${described(member)} will be removed from the cluster, and its identity refused until it is readmitted.`,
+    about: `${described(member)} will be removed from the cluster and cannot rejoin until it is readmitted.`,
     command: `node-agent evict ${member.id}`,
   });
   const revokeTokens = options.revokeTokens ?? (!options.yes && (await offerToRevoke(context)));

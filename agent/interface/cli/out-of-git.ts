@@ -12,7 +12,7 @@ export async function warnOfGit({ print }: Pick<Context, 'print'>, written?: str
   if (code !== 0 || (await files.look(file))?.kind !== 'file') return;
   for (let folder = path.dirname(file); folder !== '/'; folder = path.dirname(folder)) {
     if ((await files.look(path.join(folder, '.git'))) === undefined) continue;
-    const warning = `${file} holds a secret and is in the git work tree ${folder}: move it away, or add it to .gitignore`;
+    const warning = `${file} contains a secret and is in the git work tree ${folder}: move it, or add it to .gitignore`;
     return void print('stderr', `${printable(warning)}\n`);
   }
 }

@@ -22,7 +22,7 @@ export function makeProgram(
     .exitOverride()
     .configureOutput({ writeOut: (text) => context.print('stdout', text), writeErr: () => {} })
     .helpCommand(false)
-    .version(FULL_VERSION, '-V, --version', 'print the version; the command version shows more')
+    .version(FULL_VERSION, '-V, --version', 'print the version; node-agent version shows more')
     .addHelpText('after', `\n${exitCodeHelp()}`);
   for (const { groups = {}, rows } of [...sets, { rows: [completionRow(program)] }]) {
     for (const row of rows) addCommand(parentOf(program, row, groups), row, context, ended);

@@ -56,8 +56,8 @@ export async function mustBeFile(file: string, list: string): Promise<void> {
   throw new AgentError({
     code: 'recover.no-snapshot',
     exit: 'usage',
-    message: `there is no snapshot ${file}`,
-    fix: `see which ones this node has: ${list}`,
+    message: `snapshot ${file} not found`,
+    fix: `run ${list}`,
   });
 }
 
@@ -73,7 +73,7 @@ const RECOVERIES: Readonly<Record<RecoverRequest['mode'], string>> = {
   'force-new-cluster': `This node will rebuild the cluster from its own data. Writes that only other members had are lost, all enrolment tokens are revoked, and all other members join again.\n${ONCE}`,
   follow: `This node will leave its cluster, join the one recovered on the named node, and accept that node's cluster key.\n${ASIDE}`,
   'trust-disk':
-    'etcd will start with the data on this disk, which may be a copy or older than what other nodes know of this one.\nOnly when no other machine has newer data: after all nodes were restored from backups, or a single node got another mainboard. A voter with old data can lose what the others wrote.',
+    'etcd will start with the data on this disk, which may be a clone or older than peers remember.\nUse this only if no other machine has newer data: after restoring all nodes from backups, or replacing the mainboard of a single node. A voter with old data can discard the writes of other voters.',
 };
 
 function flagsOf(request: RecoverRequest): string {
@@ -89,7 +89,7 @@ function requestOf({ fromSnapshot, forceNewCluster, follow, trustDisk }: Recover
       code: 'usage',
       exit: 'usage',
       message: 'expected one of --from-snapshot [FILE], --force-new-cluster, --follow NODE and --trust-disk',
-      fix: 'node-agent recover --help',
+      fix: 'see node-agent recover --help',
     });
   }
   if (follow !== undefined) return { mode: 'follow', node: follow };

@@ -21,11 +21,11 @@ export async function roleRestore(
       code: 'usage',
       exit: 'usage',
       message: 'a role restores its newest state automatically',
-      fix: `to allow an older one: node-agent role restore ${role} --older`,
+      fix: `to allow an older state, run node-agent role restore ${role} --older`,
     });
   }
   await confirm(context, options.yes, {
-    about: `The role ${role} will start with the newest state that can be reached.\nChanges that only unreachable nodes have are lost permanently.`,
+    about: `The role ${role} will start with the newest reachable state.\nChanges that only unreachable nodes have are lost permanently.`,
     command: `node-agent role restore ${role} --older`,
   });
   tell(context, options, await call(context, restoreOlder, { role }));

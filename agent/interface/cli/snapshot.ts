@@ -26,10 +26,10 @@ const CLUSTER: Source = {
   take: takeSnapshot,
   list: listSnapshots,
   data: "the cluster's data",
-  secrets: 'all data of etcd, including secrets',
+  secrets: 'all etcd data, including secrets',
   command: 'node-agent snapshot',
   restore: 'node-agent recover --from-snapshot FILE',
-  none: 'no snapshots on this node: three nodes take one each hour',
+  none: 'no snapshots on this node; three nodes take one every hour',
 };
 
 export async function snapshotSave(context: Context, options: Options, args: readonly string[]) {

@@ -31,7 +31,10 @@ const golden = (name: string, document: StatusDocument) =>
 test('a healthy cluster at one glance', () => golden('ready', READY));
 
 test('an adopted node says that it keeps its system, and what it lacks', () => {
-  assert.match(renderStatus({ ...READY, adopted: true }, NOW), /^system +adopted: .*no image replaces/m);
+  assert.match(
+    renderStatus({ ...READY, adopted: true }, NOW),
+    /^system +adopted: keeps its original system.*cannot be replaced/m,
+  );
   assert.doesNotMatch(renderStatus(READY, NOW), /adopted/);
 });
 
@@ -141,5 +144,5 @@ test('a role that began with an older state says why', () => {
   };
   const roles = READY.roles?.map((role) => ({ ...role, replica })) ?? [];
   const text = renderStatus({ ...READY, roles }, NOW).replace(/\s+/g, ' ');
-  assert.match(text, /began with an older state \(a: damaged; b: too\)/);
+  assert.match(text, /started from an older state \(a: damaged; b: too\)/);
 });

@@ -1,6 +1,7 @@
 import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import { AgentError, describeError, type ExitName } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
+import { count } from '../../base/plural.ts';
 import { ago, printable, table, wrapped } from '../../base/terminal/table.ts';
 import { refusalWords } from '../../cluster/discovery/version-mismatch.ts';
 import { describeItem } from '../../node/seed/report.ts';
@@ -98,7 +99,7 @@ function headLines(it: StatusDocument, now: Date): string[] {
 
 /** What such a node cannot do. */
 const ADOPTED =
-  "adopted: keeps the system that it had, with that system's own updates; no image replaces it, none can reproduce it, and it reads no seed volume";
+  'adopted: keeps its original system and updates; it cannot be replaced or reproduced by an image, and reads no seed volume';
 
 function clusterWords({ cluster, members }: StatusDocument): string {
   const { name = 'unnamed', uuid, confirmed, expect, keyFingerprint } = cluster;
@@ -106,14 +107,14 @@ function clusterWords({ cluster, members }: StatusDocument): string {
   return [
     name,
     uuid === undefined
-      ? 'not begun'
+      ? 'not bootstrapped'
       : confirmed
         ? 'confirmed'
         : expect === undefined
           ? 'provisional until a second node joins'
-          : 'not agreed on yet',
+          : 'not confirmed yet',
     ...(uuid === undefined ? [] : [uuid.slice(0, 8)]),
-    ...(known === 0 ? [] : [`${known} node${known === 1 ? '' : 's'}`]),
+    ...(known === 0 ? [] : [count(known, 'node')]),
     ...(expect === undefined ? [] : [`${expect} expected`]),
     keyFingerprint === undefined ? 'no key' : `key ${keyFingerprint}`,
   ].join(', ');
@@ -123,15 +124,15 @@ function quorumWords(consensus: NonNullable<StatusDocument['consensus']>): strin
   const { quorum, voters, votersAlive, learners, leader, alarms } = consensus;
   return [
     quorum ? 'yes' : 'NO',
-    `voters ${votersAlive} of ${voters.length} answering`,
-    ...(learners.length === 0 ? [] : [`${learners.length} learning`]),
+    `${votersAlive} of ${count(voters.length, 'voter')} reachable`,
+    ...(learners.length === 0 ? [] : [count(learners.length, 'learner')]),
     leaderWords(leader),
     ...alarms.map((alarm) => `alarm ${alarm}`),
   ].join(', ');
 }
 
 function placeWords({ place, databaseBytes, quotaBytes }: NonNullable<StatusDocument['consensus']>): string {
-  const words = { none: 'in no cluster yet', client: 'client', learner: 'learner', voter: 'voter' }[place];
+  const words = { none: 'not in a cluster yet', client: 'client', learner: 'learner', voter: 'voter' }[place];
   if (databaseBytes === undefined) return words;
   return `${words}, database ${sizeOf(databaseBytes)}${quotaBytes === undefined ? '' : ` of ${sizeOf(quotaBytes)}`}`;
 }
@@ -139,13 +140,13 @@ function placeWords({ place, databaseBytes, quotaBytes }: NonNullable<StatusDocu
 /** The timer step, who chose it and why, and the resulting lease. */
 function timersWords(it: NonNullable<StatusDocument['timers']>): string {
   const { step, source, why, etcd, turn, need, leaseSeconds, restarting } = it;
-  const by = { settings: 'by its settings', cluster: 'agreed on', own: 'this node alone' }[source];
+  const by = { settings: 'from the settings', cluster: 'cluster-wide', own: 'this node only' }[source];
   return [
     `${step}, ${by}`,
     ...(why === '' ? [] : [why]),
     ...(need === step ? [] : [`this machine needs ${need}`]),
     ...(etcd === step || turn ? [] : [`etcd still ${etcd}`]),
-    ...(restarting === undefined ? [] : [`etcd of ${restarting} restarts`]),
+    ...(restarting === undefined ? [] : [`etcd is restarting on ${restarting}`]),
     `leases ${leaseSeconds} s`,
   ].join('; ');
 }
@@ -161,7 +162,7 @@ function meshWords(mesh: NonNullable<StatusDocument['mesh']>): string {
     mesh.address ?? 'no address yet',
     mesh.ready ? 'up' : 'not up',
     ...driver,
-    `${mesh.handshakes} of ${mesh.peers} peers with a handshake`,
+    `${mesh.handshakes} of ${count(mesh.peers, 'peer')} with a handshake`,
     // Lowered by a path or changed by a setting.
     ...(mesh.mtu === undefined || mesh.mtu === USUAL_MTU ? [] : [`MTU ${mesh.mtu}`]),
   ].join(', ');
@@ -172,7 +173,7 @@ function conditionLines({ code, state, summary, evidence, endedBy, since }: Cond
     ...wrapped(`${state.padEnd(9)} `, `${summary} (${code})`, WIDTH),
     `  since     ${ago(since, now)} ago, ${since}`,
     ...(evidence?.split('\n') ?? []).flatMap((line) => wrapped('            ', line, WIDTH)),
-    ...wrapped('  ended by  ', endedBy, WIDTH),
+    ...wrapped('  fix       ', endedBy, WIDTH),
   ];
 }
 
@@ -216,9 +217,9 @@ function replicaWords(role: string, it: NonNullable<RoleView['replica']>, now: D
   return [
     `state of ${role}: ${copies.length === 0 ? 'NO COPY on another node' : `copies on ${copies.join(', ')}`}`,
     ...(committedAt === undefined
-      ? ['nothing kept yet']
-      : [behind, `last change kept ${ago(committedAt, now)} ago`]),
-    ...(fellBack === undefined ? [] : [`began with an older state (${fellBack.replaceAll('\n', '; ')})`]),
+      ? ['nothing committed yet']
+      : [behind, `last change committed ${ago(committedAt, now)} ago`]),
+    ...(fellBack === undefined ? [] : [`started from an older state (${fellBack.replaceAll('\n', '; ')})`]),
   ].join(', ');
 }
 
@@ -237,7 +238,7 @@ function hereLines(
   return [
     ...wrapped('', `${role} is ${here} here: ${reason}`, WIDTH),
     ...(hereSince === undefined ? [] : [`  since     ${ago(hereSince, now)} ago, ${hereSince}`]),
-    ...(endedBy === undefined ? [] : wrapped('  ended by  ', endedBy, WIDTH)),
+    ...(endedBy === undefined ? [] : wrapped('  fix       ', endedBy, WIDTH)),
   ];
 }
 

@@ -3,7 +3,7 @@ import { type CommandSet, YES } from './command-row.ts';
 /** Accounts and groups of the cluster. */
 export const USER_COMMANDS: CommandSet = {
   groups: {
-    user: 'manage the accounts of the cluster',
+    user: 'manage accounts, SSH keys and groups',
     'user key': 'manage the SSH keys of an account',
     'user group': 'manage groups of accounts',
   },
@@ -14,7 +14,7 @@ export const USER_COMMANDS: CommandSet = {
       args: '<name>',
       options: [
         ['--ssh-key <file>', 'public keys to log in with, such as id_ed25519.pub'],
-        ['--admin', 'let it use sudo'],
+        ['--admin', 'allow the account to use sudo'],
         ['--group <names>', 'groups to add it to, separated by commas'],
         ['--password', 'ask for a password, or read it from standard input'],
       ],
@@ -39,14 +39,14 @@ export const USER_COMMANDS: CommandSet = {
     },
     {
       name: 'user key add',
-      summary: 'let an account log in with more SSH keys',
+      summary: 'add SSH keys to an account',
       args: '<name> <file>',
       examples: ['sudo node-agent user key add anna laptop.pub'],
       load: async () => (await import('./user.ts')).userKeyAdd,
     },
     {
       name: 'user key remove',
-      summary: 'remove an SSH key, named by its fingerprint or its comment',
+      summary: 'remove an SSH key by fingerprint or comment',
       args: '<name> <key>',
       examples: [
         'sudo node-agent user key remove anna anna@laptop',
@@ -58,28 +58,28 @@ export const USER_COMMANDS: CommandSet = {
       name: 'user passwd',
       summary: 'set the password of an account, from the terminal or standard input',
       args: '<name>',
-      options: [['--remove', 'leave it without a password']],
+      options: [['--remove', 'remove the password']],
       examples: ['sudo node-agent user passwd anna', 'sudo node-agent user passwd anna --remove'],
       load: async () => (await import('./user.ts')).userPasswd,
     },
     {
       name: 'user login-link',
-      summary: 'print a link for one login to the notebooks; it replaces the previous link',
+      summary: 'print a one-time login link for the notebooks; it replaces the previous link',
       args: '<name>',
-      options: [['--hours <number>', 'how long it is valid (default: 24)']],
+      options: [['--hours <number>', 'how long the link is valid (default: 24)']],
       examples: ['sudo node-agent user login-link anna', 'sudo node-agent user login-link anna --hours 72'],
       load: async () => (await import('./user.ts')).userLoginLink,
     },
     {
       name: 'user disable',
-      summary: 'refuse logins of an account, and end its sessions on every node',
+      summary: 'disable an account and end its sessions on every node',
       args: '<name>',
       examples: ['sudo node-agent user disable anna'],
       load: async () => (await import('./user.ts')).userDisable,
     },
     {
       name: 'user enable',
-      summary: 'let a disabled account log in again',
+      summary: 'enable a disabled account',
       args: '<name>',
       examples: ['sudo node-agent user enable anna'],
       load: async () => (await import('./user.ts')).userEnable,
@@ -94,7 +94,7 @@ export const USER_COMMANDS: CommandSet = {
     },
     {
       name: 'user group add',
-      summary: 'add accounts to a group, which is created if it is new',
+      summary: 'add accounts to a group, creating the group if needed',
       args: '<group> [names...]',
       examples: [
         'sudo node-agent user group add students anna ben',

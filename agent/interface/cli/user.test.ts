@@ -59,7 +59,7 @@ test('a file without a public key is refused with its mistakes, and no secret of
     assert.match(evidence, /id_ed25519:1: this is a private key/);
     return !`${message}${evidence}`.includes('c2Vj');
   });
-  await assert.rejects(run('key', 'add', 'anna', '/nowhere.pub'), /there is no SSH key file/);
+  await assert.rejects(run('key', 'add', 'anna', '/nowhere.pub'), /SSH key file \S+ not found/);
   assert.deepEqual(wishes, []);
 });
 

@@ -109,7 +109,7 @@ export async function userLoginLink(
       code: 'account.link-hours',
       exit: 'usage',
       message: `invalid value for --hours: ${JSON.stringify(hours)}`,
-      fix: `give a number from 1 to ${MOST_LINK_HOURS}`,
+      fix: `pass a number from 1 to ${MOST_LINK_HOURS}`,
     });
   }
   await change(context, options, { act: 'login-link', name, hours: Number(hours) });
@@ -125,7 +125,7 @@ export async function userEnable(context: Context, options: Options, [name = '']
 
 export async function userRemove(context: Context, options: YesOptions, [name = '']: Names): Promise<void> {
   await confirm(context, options.yes, {
-    about: `The account ${name} will be removed, and its sessions on all nodes end.\nIts home directory stays. A new account of that name is another one, without access to it.`,
+    about: `The account ${name} will be removed, and its sessions on all nodes end.\nIts home directory stays. A new account with the same name gets a new UID and cannot read it.`,
     command: `node-agent user remove ${name}`,
   });
   await change(context, options, { act: 'remove', name });
@@ -167,7 +167,7 @@ async function newPassword(): Promise<string> {
   if (!terminal.isInteractive() || (await terminal.askSecret('Repeat it: ')) === password) {
     return hashPassword(password);
   }
-  throw new AgentError({ code: 'account.password', exit: 'notDone', message: 'the passwords differ' });
+  throw new AgentError({ code: 'account.password', exit: 'notDone', message: 'the passwords do not match' });
 }
 
 const LARGEST_KEY_FILE = 64 * 1024;
@@ -180,7 +180,7 @@ async function keysIn(file: string): Promise<string[]> {
   throw new AgentError({
     code: 'account.key-file',
     exit: 'usage',
-    message: found === undefined ? `there is no SSH key file ${file}` : `${file} has no valid public SSH key`,
+    message: found === undefined ? `SSH key file ${file} not found` : `${file} has no valid public SSH key`,
     evidence: mistakes.map(({ line, text }) => `${file}:${line}: ${text}`).join('\n') || undefined,
     fix: 'pass a .pub file, such as ~/.ssh/id_ed25519.pub; to create one: ssh-keygen -t ed25519',
   });

@@ -47,7 +47,7 @@ export async function afterRecovery(
   const closed = await carryAccounts(etcd, deps.state);
   if (closed.length > 0) {
     said.push(
-      `Disabled, since they were removed or disabled after the data was written: ${closed.join(', ')}; see node-agent user list.`,
+      `Disabled accounts that were removed or disabled after this data was written: ${closed.join(', ')}; see node-agent user list.`,
     );
   }
   if (!rotate) {

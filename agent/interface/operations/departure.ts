@@ -62,5 +62,5 @@ const LEFT = {
   code: 'node.left',
   state: 'waiting',
   summary: 'this node has left its cluster',
-  endedBy: 'to return: node-agent join ADDRESS; to make it a new node: node-agent reset --yes',
+  endedBy: 'run node-agent join ADDRESS to return, or node-agent reset --yes to start as a new node',
 } as const;

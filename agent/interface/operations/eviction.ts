@@ -1,4 +1,5 @@
 import { AgentError } from '../../base/errors.ts';
+import { count } from '../../base/plural.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../../cluster/engine/controller.ts';
 import type { HaltReason } from '../../cluster/engine/halt-reason.ts';
@@ -85,7 +86,7 @@ export function createEviction(channel: Pick<PeerChannel, 'call'>): Eviction {
               summary: 'this node was evicted from its cluster',
               evidence: `according to ${evictedBy}`,
               endedBy:
-                'to return: node-agent readmit NODE on a member; to make it a new node: node-agent reset --yes',
+                'run node-agent readmit NODE on a member to return, or node-agent reset --yes here to start as a new node',
             },
           },
   };
@@ -106,8 +107,8 @@ function claim(names: readonly string[], voters: number): FoundCondition {
   return {
     code: 'node.eviction-claimed',
     state: 'waiting',
-    summary: `${names.join(', ')} says that this node was evicted; this counts once a majority of the ${voters} voters says so`,
-    endedBy: 'a quorum, or more voters that say so; to check: node-agent members on another node',
+    summary: `this node was evicted according to ${names.join(', ')}; waiting for a majority of ${count(voters, 'voter')} to confirm`,
+    endedBy: 'run node-agent members on another node to check',
   };
 }
 

@@ -23,7 +23,7 @@ test('labels that were written for a newer Cluster-OS are refused, and stay as t
   for (const reset of [false, true]) {
     await assert.rejects(label(etcd, NODE, { name: 'n1', changes: { disk: 'hdd' }, reset }), {
       code: 'label.newer',
-      message: /written for a newer Cluster-OS/,
+      message: /written by a newer Cluster-OS/,
     });
   }
   assert.equal((await etcd.range(KEY)).kvs[0]?.value, value);

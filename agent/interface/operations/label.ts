@@ -79,7 +79,7 @@ function busy(name: string): AgentError {
   return new AgentError({
     code: 'label.busy',
     exit: 'notDone',
-    message: `the labels of ${name} were changed by others during each of ${ATTEMPTS} attempts`,
+    message: `cannot update the labels of ${name}: concurrent changes on all ${ATTEMPTS} attempts`,
     fix: 'retry',
   });
 }
@@ -88,8 +88,8 @@ function newer(name: string): AgentError {
   return new AgentError({
     code: 'label.newer',
     exit: 'refused',
-    message: `the changed labels of ${name} were written for a newer Cluster-OS`,
-    fix: 'run this command on a node with the newer image',
+    message: `the changed labels of ${name} were written by a newer Cluster-OS`,
+    fix: 'run this on a node with the newer version',
   });
 }
 
@@ -97,7 +97,7 @@ function tooMany(name: string): AgentError {
   return new AgentError({
     code: 'label.most',
     exit: 'usage',
-    message: `too many changed labels on ${name}: expected at most ${MOST_LABELS} of ${MOST_LABEL_BYTES} bytes together, removals included`,
+    message: `too many changed labels on ${name}: expected at most ${MOST_LABELS} labels and ${MOST_LABEL_BYTES} bytes in total, including removals`,
     fix: `discard the earlier changes: node-agent label ${name} --reset`,
   });
 }

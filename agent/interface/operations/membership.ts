@@ -30,7 +30,7 @@ export const addJoinAddress = defineOperation({
     if (context.departure.reason() !== undefined) void comeBack(context);
     return {
       done: `will keep trying to join through ${address}`,
-      note: 'node-agent members shows when it answers.',
+      note: 'Run node-agent members to see when it has joined.',
     };
   },
 });
@@ -45,7 +45,7 @@ export const forgetJoinAddress = defineOperation({
     joinsChanged(await removeJoin(paths.state, address));
     return {
       done: `will no longer contact ${address}`,
-      note: 'A machine that is already a member stays one: node-agent evict removes it.',
+      note: 'A machine that has already joined stays a member; to remove it, run node-agent evict.',
     };
   },
 });
@@ -80,7 +80,7 @@ export const drainSelf = defineOperation({
 export const evictNode = defineOperation({
   method: 'POST',
   path: '/v1/evict',
-  summary: 'remove a node from the cluster and refuse its identity',
+  summary: 'remove a node from the cluster and block it from rejoining',
   request: nodeRequest.extend({ revokeTokens: z.boolean().optional() }),
   response: doneSchema,
   needs: ['quorum'],

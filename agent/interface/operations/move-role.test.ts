@@ -61,7 +61,7 @@ test('a node that cannot run the role says why, and nothing changes', async () =
   const { move, isGone, etcd } = await station(answers({ reason: 'it wants gpu', endedBy: 'a label' }));
   await assert.rejects(move(), {
     code: 'role.refused',
-    message: /n2 does not take .*: it wants gpu$/,
+    message: /n2 cannot take .*: it wants gpu$/,
     fix: 'a label',
   });
   assert.ok(await isGone());
@@ -72,7 +72,7 @@ test('no answer, a holder that does not stop, and a lost target have different e
   const silent = await station();
   await assert.rejects(silent.move(), { code: 'role.not-moved', message: /did not answer/ });
   const stuck = await station(answers('ready'));
-  await assert.rejects(stuck.move(), { code: 'role.not-moved', message: /has not come to n2 within 120 s/ });
+  await assert.rejects(stuck.move(), { code: 'role.not-moved', message: /did not move to n2 within 120 s/ });
   const dead = await station(
     answers('ready'),
     (etcd) => etcd.delete(KEYS.role('page')),
@@ -89,10 +89,10 @@ test('a second move and an unknown role are refused; a move to the holder does n
   const { etcd, move } = await station();
   const put = { kind: 'put', key: KEY, value: JSON.stringify({ to: HERE }), lease: '9' } as const;
   await etcd.txn({ compare: [], success: [put] });
-  await assert.rejects(move(), { code: 'role.moving', message: /is being moved already, to 1{8}$/ });
+  await assert.rejects(move(), { code: 'role.moving', message: /is already being moved, to 1{8}$/ });
   assert.equal((await etcd.range(KEY)).kvs.length, 1, 'it is not ours to take back');
   await etcd.put(KEYS.role('page'), heldBy(THERE));
-  assert.match((await move()).done, /already$/);
+  assert.match((await move()).done, /already holds the role page$/);
   const clock = { monotonicMs: () => 0, pause: async () => {} };
   await assert.rejects(moveRole({ etcd, clock, roles: ['page'] }, 'pgae', { ...TARGET, status: 'alive' }), {
     code: 'role.unknown',

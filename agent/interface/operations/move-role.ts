@@ -33,7 +33,7 @@ export async function moveRole(
 ): Promise<Done> {
   if (!roles.includes(role)) throw unknown(role, roles);
   const before = await holderOf(etcd, role);
-  if (before?.id === node) return { done: `${name} holds the role ${role} already` };
+  if (before?.id === node) return { done: `${name} already holds the role ${role}` };
   if (status !== 'alive') throw absent(role, name, status);
   const key = KEYS.move(role);
   await refuseAnother(etcd, key, role);
@@ -91,8 +91,8 @@ function unknown(role: string, roles: readonly string[]): AgentError {
   return new AgentError({
     code: 'role.unknown',
     exit: 'usage',
-    message: `there is no role ${JSON.stringify(role.slice(0, 40))}`,
-    fix: `name one of these: ${roles.join(', ')}`,
+    message: `unknown role ${JSON.stringify(role.slice(0, 40))}`,
+    fix: `choose one of: ${roles.join(', ')}`,
   });
 }
 
@@ -101,7 +101,7 @@ function absent(role: string, name: string, status: string): AgentError {
     code: 'role.absent',
     exit: 'notDone',
     message: `${name} cannot take the role ${role}: it is ${status}`,
-    fix: 'start it, or repair the network to it: node-agent members',
+    fix: 'start the node or repair its network, then check node-agent members',
   });
 }
 
@@ -109,8 +109,8 @@ function moving(role: string, to?: string): AgentError {
   return new AgentError({
     code: 'role.moving',
     exit: 'notDone',
-    message: `the role ${role} is being moved already${to === undefined ? '' : `, to ${to.slice(0, 8)}`}`,
-    fix: `wait until that ends, within ${LEASE_SECONDS / 60} minutes; then try again`,
+    message: `the role ${role} is already being moved${to === undefined ? '' : `, to ${to.slice(0, 8)}`}`,
+    fix: `wait for that move to finish (at most ${LEASE_SECONDS / 60} minutes), then retry`,
   });
 }
 
@@ -118,7 +118,7 @@ function refused(role: string, name: string, why: { reason: string; endedBy: str
   return new AgentError({
     code: 'role.refused',
     exit: 'notDone',
-    message: `${name} does not take the role ${role}: ${why.reason}`,
+    message: `${name} cannot take the role ${role}: ${why.reason}`,
     evidence: 'nothing was changed',
     fix: why.endedBy,
   });
@@ -130,7 +130,7 @@ function missed(role: string, name: string, holder: string): AgentError {
     code: 'role.not-moved',
     exit: 'notDone',
     message: `${name} accepted the role ${role}, but ${holder.slice(0, 8)} has it now`,
-    fix: `check that ${name} is on: node-agent members; its journal shows why the role did not start there`,
+    fix: `check that ${name} is alive (node-agent members), and see journalctl -u node-agent there`,
   });
 }
 
@@ -139,10 +139,10 @@ function notMoved(role: string, name: string, isReady: boolean): AgentError {
     code: 'role.not-moved',
     exit: 'notDone',
     message: isReady
-      ? `the role ${role} has not come to ${name} within ${LIMIT_MS / 1_000} s`
-      : `${name} did not answer whether it can take the role ${role}`,
+      ? `the role ${role} did not move to ${name} within ${LIMIT_MS / 1_000} s`
+      : `${name} did not answer the request to take the role ${role}`,
     fix: isReady
-      ? 'node-agent status shows who holds it; the journal of that node shows why it does not stop'
-      : 'check that it is on and runs the same agent version: node-agent members',
+      ? 'run node-agent status to find the holder, then see journalctl -u node-agent there'
+      : 'check that it is alive and runs the same agent version: node-agent members',
   });
 }

@@ -93,7 +93,7 @@ async function follow({ get, consensus }: CoreContext, node: string): Promise<Do
   await consensus.follow(id);
   return {
     done: `this node follows the cluster that was recovered on ${name} (${id})`,
-    note: 'Its own data is set aside, not deleted. node-agent status shows when it is a member.',
+    note: 'Its own data is set aside, not deleted. Run node-agent status to see when it has joined.',
   };
 }
 

@@ -62,13 +62,13 @@ export async function performReset(
       await within(limitMs, (signal) => (name === 'wipe' ? wipeState(paths) : hooks[name](signal)));
     } catch (error) {
       if (!mayFail) throw error;
-      log.warning('reset continues without it', { step: name, reason: String(error) });
+      log.warning('a reset step failed; continuing', { step: name, reason: String(error) });
     }
     if (name === 'wipe') break;
     marker = { ...marker, done: [...marker.done, name] };
     await saveMarker(paths, marker).catch((error: unknown) => {
       // A full disk is no reason to keep what fills it: after a power cut the step is only done again.
-      log.warning('reset continues; a finished step was not recorded', { step: name, reason: String(error) });
+      log.warning('cannot record a finished reset step; continuing', { step: name, reason: String(error) });
     });
   }
   await wipe.removeTree(markerFile(paths));

@@ -54,6 +54,6 @@ export function notNow(message: string): AgentError {
     code: 'cluster.not-now',
     exit: 'notDone',
     message,
-    fix: 'run node-agent status to see what this node waits for',
+    fix: 'run node-agent status to see what this node is waiting for',
   });
 }

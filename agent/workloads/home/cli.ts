@@ -19,8 +19,8 @@ export async function homeMove(context: Context, options: MoveOptions, [node = '
   const members = await askMembers(context);
   const { id, name } = findMember(members, node);
   await confirm(context, yes, {
-    about: `${name} will serve ${copy ? 'the home directories' : `what it has in ${HOME_STORE}: nothing is copied`}.
-Jobs and shells that work in a home directory during the switch can no longer write there: start them again.`,
+    about: `${name} will serve ${copy ? 'the home directories' : `its current contents of ${HOME_STORE}; nothing is copied`}.
+Jobs and shells that use a home directory during the switch lose write access to it: restart them.`,
     command: `node-agent home move ${name}${copy ? '' : ' --no-copy'}`,
   });
   const before = await call(context, moveHome, { node: id, copy });
@@ -32,10 +32,11 @@ Jobs and shells that work in a home directory during the switch can no longer wr
   if (copy)
     context.print('stderr', `The move continues after Ctrl-C. To cancel it: node-agent home move ${old}\n`);
   const { server, failure = 'the move was cancelled' } = await follow(context, before.revision);
-  if (server !== id) throw notMoved(printable(failure), `${old} still serves them; repeat the command`);
+  if (server !== id)
+    throw notMoved(printable(failure), `run the command again; ${old} is still the file server`);
   tell(context, options, {
-    done: `${name} serves the home directories; all nodes switch to it now`,
-    note: `The old copy stays in ${HOME_STORE} on ${old}. Make the setting workloads.home.server name ${name} too.`,
+    done: `${name} serves the home directories; all nodes are switching to it`,
+    note: `The old copy stays in ${HOME_STORE} on ${old}. Also set workloads.home.server to ${name}.`,
   });
 }
 

@@ -5,12 +5,9 @@ export const HOME_COMMANDS: CommandSet = {
   rows: [
     {
       name: 'home move',
-      summary: 'copy the shared home directories to another node, and make it their server',
+      summary: 'copy the shared home directories to another node, and make it the file server',
       args: '<node>',
-      options: [
-        ['--no-copy', 'switch at once, to the files that the node has: when the server is lost'],
-        YES,
-      ],
+      options: [['--no-copy', 'switch without copying; use when the file server is lost'], YES],
       examples: ['sudo node-agent home move storage2', 'sudo node-agent home move storage2 --no-copy'],
       load: async () => (await import('./cli.ts')).homeMove,
     },

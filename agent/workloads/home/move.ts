@@ -52,8 +52,8 @@ export function afterStep(
 }
 
 export const STEP_WORDS: Readonly<Record<Step, string>> = {
-  offer: 'waiting for the present server',
-  copy: 'copying while people work',
+  offer: 'waiting for the current server',
+  copy: 'copying; the home directories stay writable',
   freeze: 'waiting until no file is open for writing',
   finish: 'copying the last changes; the home directories are read-only',
 };

@@ -71,12 +71,12 @@ function afterRequest(
   if (!copy) return { server: to.id, former: from };
   if (from === undefined) {
     throw notMoved(
-      'their server is not in the cluster',
-      `if it is lost: node-agent home move ${to.name} --no-copy`,
+      'the file server is not in the cluster',
+      `if it is lost, run node-agent home move ${to.name} --no-copy`,
     );
   }
   if (move !== undefined && move.to !== to.id) {
-    throw notMoved('another move is in progress', 'wait, or cancel it by a move to the present server');
+    throw notMoved('another move is in progress', 'wait, or cancel it by moving to the current server');
   }
   return { server, former, move: move ?? { from, to: to.id, step: 'offer' } };
 }

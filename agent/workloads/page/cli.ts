@@ -22,7 +22,7 @@ export async function page({ paths }: Context, options: Options): Promise<void> 
   throw new AgentError({
     code: 'role.lease-over',
     exit: 'notDone',
-    message: 'the lease of the role has expired; the status page stops',
-    fix: 'node-agent status says who holds it now',
+    message: 'the role lease expired; stopping the status page',
+    fix: 'run node-agent status to see the current holder',
   });
 }

@@ -8,9 +8,9 @@ export const PAGE_COMMANDS: CommandSet = {
       hidden: true,
       options: [
         ['--address <ip>', 'the service address'],
-        ['--port <number>', 'where it listens', '80'],
+        ['--port <number>', 'port to listen on', '80'],
         ['--socket <file>', "the agent's socket"],
-        ['--lease <file>', 'how long the role is held'],
+        ['--lease <file>', 'file with the expiry of the role lease'],
       ],
       examples: ['systemctl status clusteros-role-page'],
       load: async () => (await import('./cli.ts')).page,

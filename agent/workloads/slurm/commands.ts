@@ -11,11 +11,11 @@ export const SLURM_COMMANDS: CommandSet = {
     },
     {
       name: 'slurm drain',
-      summary: 'stop starting jobs on a node; running jobs continue',
+      summary: 'stop scheduling jobs on a node; running jobs continue',
       args: '<node>',
       options: [
         ['--reason <text>', 'reason, shown by sinfo --list-reasons'],
-        ['--wait', 'wait until no job runs there'],
+        ['--wait', 'wait until its running jobs have finished'],
       ],
       examples: [
         'sudo node-agent slurm drain node-3 --reason "new disk"',
@@ -25,7 +25,7 @@ export const SLURM_COMMANDS: CommandSet = {
     },
     {
       name: 'slurm resume',
-      summary: 'start jobs again on a drained or down node',
+      summary: 'resume scheduling jobs on a drained or down node',
       args: '<node>',
       examples: ['sudo node-agent slurm resume node-3'],
       load: async () => (await import('./cli/queue.ts')).slurmResume,

@@ -44,7 +44,7 @@ export const drainNode = defineOperation({
 export const resumeNode = defineOperation({
   method: 'POST',
   path: '/v1/slurm/resume',
-  summary: 'start jobs again on a drained or down node',
+  summary: 'resume scheduling jobs on a drained or down node',
   request: nodeRequest,
   response: doneSchema,
   handle: async ({ controller, members }: SlurmContext, { node }) =>

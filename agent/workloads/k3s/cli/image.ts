@@ -40,7 +40,7 @@ export async function imageList(context: Context, options: Options): Promise<voi
   const document = await call(context, listImages);
   printResult(context, options, document, ({ archives }) =>
     archives.length === 0
-      ? 'no images were loaded: node-agent image load FILE'
+      ? 'no image archives; to add one, run node-agent image load FILE'
       : table(
           ['NAME', 'BYTES', 'SHA-256'],
           archives.map(({ name, bytes, sha256 }) => [name, String(bytes), sha256]),
@@ -71,7 +71,7 @@ async function importHere(file: string, name: string): Promise<void> {
     exit: 'refused',
     message: `k3s cannot import ${name}`,
     evidence: stderr.trim().slice(-500),
-    fix: 'expected an archive of images, as docker save writes it; docker export writes another kind',
+    fix: 'create the archive with docker save, not docker export',
   });
 }
 
@@ -84,6 +84,6 @@ function noPods(): AgentError {
     code: 'image.no-pods',
     exit: 'refused',
     message: 'this node runs no pods',
-    fix: 'run this on a node with Kubernetes: node-agent status there shows k3s-server or k3s-agent',
+    fix: 'run this on a node where node-agent status shows k3s-server or k3s-agent',
   });
 }

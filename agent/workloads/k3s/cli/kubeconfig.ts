@@ -21,7 +21,7 @@ export async function k3sKubeconfig(context: Context, options: KubeconfigOptions
       code: 'usage',
       exit: 'usage',
       message: `invalid value for --server: ${JSON.stringify(options.server.slice(0, 80))}`,
-      fix: 'node-agent k3s kubeconfig --server 127.0.0.1:6443',
+      fix: 'pass HOST or HOST:PORT, such as --server 127.0.0.1:6443',
     });
   }
   const address = port === undefined ? `${host}:6443` : host;
@@ -35,13 +35,19 @@ export async function k3sKubeconfig(context: Context, options: KubeconfigOptions
 async function ofAdmin(context: Context, address: string): Promise<string> {
   const { text, isShort } = await portableAccess(placesIn(context.paths), address);
   if (isShort) {
-    context.print('stderr', 'it is valid for an hour at most; on a server of Kubernetes, for a year\n');
+    context.print(
+      'stderr',
+      'this kubeconfig is valid for at most an hour; run this on a Kubernetes server to get one for a year\n',
+    );
   }
   return text;
 }
 
 async function ofUser(context: Context, address: string, user: string): Promise<string> {
   const { kubeconfig } = await call(context, userKubeconfig, { user });
-  context.print('stderr', `it is valid for ${USER_DAYS} days, or until the account is disabled\n`);
+  context.print(
+    'stderr',
+    `this kubeconfig is valid for ${USER_DAYS} days, or until the account is disabled\n`,
+  );
   return forHost(kubeconfig, address);
 }

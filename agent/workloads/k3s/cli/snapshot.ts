@@ -9,11 +9,11 @@ const COMMAND = 'node-agent k3s snapshot';
 const KUBERNETES: Source = {
   take: takeKubeSnapshot,
   list: listKubeSnapshots,
-  data: 'the data of Kubernetes',
-  secrets: 'all of its objects, including secrets',
+  data: 'the Kubernetes data',
+  secrets: 'all Kubernetes objects, including secrets',
   command: COMMAND,
   restore: `${COMMAND} restore FILE`,
-  none: 'no snapshots of Kubernetes on this node: its servers take one each hour',
+  none: 'no Kubernetes snapshots on this node; servers take one every hour',
 };
 
 interface RestoreOptions extends YesOptions {
@@ -37,7 +37,7 @@ export async function k3sSnapshotRestore(
   const snapshot = name === undefined ? undefined : path.resolve(name);
   if (snapshot !== undefined) await mustBeFile(snapshot, `${COMMAND} list`);
   await confirm(context, yes, {
-    about: `Kubernetes will begin again on this node, from ${snapshot ?? 'the newest data here'}. Later changes are lost, and the pods of its servers restart.
+    about: `Kubernetes will be restored on this node from ${snapshot ?? 'the newest data here'}. Later changes are lost, and the pods on its servers restart.
 The other servers set their data aside and join again; nothing is deleted.`,
     command: [COMMAND, 'restore', snapshot, force && '--force'].filter(Boolean).join(' '),
   });

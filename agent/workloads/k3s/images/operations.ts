@@ -36,8 +36,8 @@ export const loadImages = defineOperation({
   async handle({ etcd }: OperationContext, { name, ...archive }) {
     await change(etcd, (archives) => ({ ...archives, [name]: archive }));
     return {
-      done: `every node with pods gets the images of ${name}`,
-      note: 'A node that still lacks them says so in its node-agent status.',
+      done: `distributing ${name} to every node that runs pods`,
+      note: 'Until a node has the archive, its node-agent status reports it as missing.',
     };
   },
 });
@@ -55,8 +55,8 @@ export const removeImages = defineOperation({
       return others;
     });
     return {
-      done: `new nodes no longer get the images of ${name}`,
-      note: 'Other nodes keep them until their disks need the space.',
+      done: `stopped distributing ${name}`,
+      note: 'Nodes keep the imported images until they need the disk space.',
     };
   },
 });
@@ -79,7 +79,7 @@ function busy(): AgentError {
   return new AgentError({
     code: 'image.busy',
     exit: 'notDone',
-    message: `the list of images was changed by others during each of ${ATTEMPTS} attempts`,
+    message: `cannot update the image list: concurrent changes on all ${ATTEMPTS} attempts`,
     fix: 'retry',
   });
 }
@@ -88,7 +88,7 @@ function tooMany(): AgentError {
   return new AgentError({
     code: 'image.most',
     exit: 'refused',
-    message: 'the list of images is full',
+    message: 'the image list is full',
     fix: 'put several images into one archive, or remove one: node-agent image remove NAME',
   });
 }
@@ -97,7 +97,7 @@ function unknown(name: string, others: readonly string[]): AgentError {
   return new AgentError({
     code: 'image.unknown',
     exit: 'usage',
-    message: `no archive called ${name} was loaded`,
-    fix: others.length === 0 ? 'node-agent image load FILE' : `choose one of: ${others.join(', ')}`,
+    message: `image archive ${name} not found`,
+    fix: others.length === 0 ? 'run node-agent image load FILE' : `choose one of: ${others.join(', ')}`,
   });
 }

@@ -74,12 +74,12 @@ export async function restore(deps: RestoreDeps, { snapshot, force = false }: Re
   await keepMembership(paths, { ...tokens, seat: next.servers[me], snapshot: place });
   const names = new Map(allCardsOf({ get }).map(({ id, name }) => [id, name]));
   return {
-    done: `Kubernetes begins again on this node, from ${keepsOwn ? 'the data that it has' : path.basename(from)}`,
+    done: `restoring Kubernetes on this node from ${keepsOwn ? 'its own data' : path.basename(from)}`,
     note: [
       ...(come.length === 0
         ? []
-        : [`Then these servers join it: ${come.map((id) => names.get(id)).join(', ')}.`]),
-      'Each server has its former data in /var/lib/rancher/k3s.old. To follow: node-agent status',
+        : [`Servers that will rejoin: ${come.map((id) => names.get(id)).join(', ')}.`]),
+      'Each server keeps its previous data in /var/lib/rancher/k3s.old. To see progress, run node-agent status',
     ].join('\n'),
   };
 }
@@ -91,27 +91,27 @@ type Refusal = readonly [code: string, message: string, fix: string];
 
 const NONE: Refusal = [
   'k3s.none',
-  'this node knows of no Kubernetes to restore',
-  'node-agent status shows what this node waits for',
+  'nothing to restore: this node knows of no Kubernetes cluster',
+  'run node-agent status to see what this node is waiting for',
 ];
 const ALIVE: Refusal = [
   'k3s.quorum',
-  'most servers of Kubernetes answer: nothing is lost that a restore would bring back',
-  'node-agent status; to go back to a snapshot and lose what came later: node-agent k3s snapshot restore FILE --force',
+  'refusing to restore: Kubernetes still has quorum',
+  'check node-agent status; to roll back and discard later changes, run node-agent k3s snapshot restore FILE --force',
 ];
 const NO_PLACE: Refusal = [
   'k3s.no-place',
-  'this node may not be a server of Kubernetes',
+  'this node is not eligible as a Kubernetes server',
   'run it on a voter that has k3s in its image, or on a node with the labels of workloads.k3s-server.where',
 ];
 const NO_COPY: Refusal = [
   'k3s.no-copy',
-  'this node has no copy of the data of Kubernetes, or not the token that belongs to it',
-  'run it on a former server or a voter: node-agent k3s snapshot list shows what a node has',
+  'this node has no Kubernetes snapshot, or no token for it',
+  'run this on a former server or a voter; check there with node-agent k3s snapshot list',
 ];
 const CHANGED: Refusal = [
   'k3s.changed',
-  'the servers of Kubernetes were changed at the same moment; nothing was restored',
+  'nothing was restored: the Kubernetes servers changed at the same time',
   'run the command again',
 ];
 

@@ -50,7 +50,7 @@ export async function letJobsEnd(context: Context, { node, wait, reason }: Remov
     await call(context, drainNode, { node: node.id, reason });
     const left = await awaitJobs(context, node.name, wait.ms);
     if (left.length > 0)
-      context.print('stderr', `${wait.text} have passed; ending these jobs now: ${inWords(left)}\n`);
+      context.print('stderr', `timed out after ${wait.text}; killing these jobs: ${inWords(left)}\n`);
   } catch (error) {
     if (!isExpected(error, ...SILENT)) throw error;
     if (isExpected(error, 'slurm.absent', 'slurm.refused')) return;

@@ -21,7 +21,7 @@ export async function slurmLost(context: Context, options: Options): Promise<voi
             name,
             user === undefined ? undefined : String(user),
             at,
-            now === undefined ? `lost: ${reason ?? 'unknown'}` : `submitted again as ${now}`,
+            now === undefined ? `lost: ${reason ?? 'unknown'}` : `resubmitted as ${now}`,
           ]),
         ).join('\n'),
   );
@@ -39,13 +39,13 @@ export async function slurmDrain(
       code: 'usage',
       exit: 'usage',
       message: 'missing --reason, which sinfo --list-reasons shows to users',
-      fix: `node-agent slurm drain ${printable(node)} --reason "new disk"`,
+      fix: `run node-agent slurm drain ${printable(node)} --reason "new disk"`,
     });
   }
   const done = await call(context, drainNode, { node, reason });
   if (wait) await awaitJobs(context, node, Number.POSITIVE_INFINITY);
   printResult(context, options, done, (it) =>
-    wait ? `${it.done}, and no job runs there` : [it.done, it.note].filter(Boolean).join('\n'),
+    wait ? `${it.done}, and no job is running there` : [it.done, it.note].filter(Boolean).join('\n'),
   );
 }
 

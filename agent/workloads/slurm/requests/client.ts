@@ -67,14 +67,14 @@ function noController(): AgentError {
     return new AgentError({
       code: 'slurm.absent',
       exit: 'notDone',
-      message: 'SLURM is not part of the image of this node, and no other node runs its controller',
+      message: "this node's image does not include SLURM, and no other node runs the controller",
       fix: 'build the image with layers: {slurm: true}',
     });
   }
   return new AgentError({
     code: 'slurm.no-controller',
     exit: 'notDone',
-    message: "no node runs SLURM's controller now",
-    fix: 'node-agent status says what slurm-controller waits for',
+    message: 'no node is running the SLURM controller',
+    fix: 'run node-agent status to see what slurm-controller is waiting for',
   });
 }

@@ -48,19 +48,19 @@ export async function carryOut(
   const { flags } = stateOf(await ask('scontrol', '--oneliner', 'show', 'node', node));
   // SLURM refuses to resume a node that works.
   if (!flags.some((flag) => ['DRAIN', 'DOWN', 'FAIL'].includes(flag))) {
-    return { done: `${node} already takes jobs` };
+    return { done: `${node} already accepts jobs` };
   }
   if (flags.includes('INVALID_REG')) {
-    if (await forgetNode(ask, node)) return { done: `${node} will take jobs with what it has now` };
+    if (await forgetNode(ask, node)) return { done: `${node} will accept jobs with its current resources` };
     throw new AgentError({
       code: 'slurm.refused',
       exit: 'notDone',
-      message: `${node} has less than before, and jobs that run or wait still name it`,
-      fix: `run this again when they have ended or were cancelled; squeue shows them`,
+      message: `cannot resume ${node}: it has fewer resources than registered, and jobs still reference it`,
+      fix: `wait for those jobs or cancel them (see squeue), then run this again`,
     });
   }
   await ask('scontrol', 'update', `nodename=${node}`, 'state=resume');
-  return { done: `${node} takes jobs again` };
+  return { done: `${node} accepts jobs again` };
 }
 
 /** Pure. */
@@ -93,8 +93,8 @@ async function said(argv: readonly [string, ...string[]], paths: Paths): Promise
   throw new AgentError({
     code: 'slurm.refused',
     exit: 'notDone',
-    message: 'SLURM did not carry out the command',
-    evidence: stderr.trim().slice(-300) || `${argv.join(' ')} ended with ${code}`,
-    fix: 'sinfo --Node --long shows the nodes and their states',
+    message: 'the SLURM command failed',
+    evidence: stderr.trim().slice(-300) || `${argv.join(' ')} exited with code ${code}`,
+    fix: 'check the node states with sinfo --Node --long',
   });
 }
