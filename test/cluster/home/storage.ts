@@ -46,7 +46,7 @@ export async function homesMove({ server, client }: Pair): Promise<void> {
   const move = ['node-agent', 'home', 'move', (await client.agentStatus()).name, '--yes'];
   await client.must(anna('sh'), { input: FILES });
   await client.must(['mkdir', '-p', `${HOME_STORE}/stranger`]);
-  assert.match((await server.exec(move, LONG)).stderr, /holds other files[\s\S]*still serves them/);
+  assert.match((await server.exec(move, LONG)).stderr, /holds other files[\s\S]*is still the file server/);
 
   await client.must(['truncate', '--size=1G', '/home/disk']);
   await client.must(['mkfs.btrfs', '--quiet', '/home/disk']);

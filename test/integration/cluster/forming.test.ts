@@ -79,7 +79,7 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
   assert.match(status, new RegExp(`^node +${name} \\(${it.id.slice(0, 8)}\\), ready for \\d+ (s|min)$`, 'm'));
   assert.match(status, /^cluster +clusteros, confirmed, [0-9a-f]{8}, 5 nodes, key [0-9a-f]{8}$/m);
   assert.doesNotMatch(status, / 00000000,/, 'the short uuid tells clusters apart');
-  assert.match(status, /^quorum +yes, voters 3 of 3 answering, leader n\d$/m);
+  assert.match(status, /^quorum +yes, 3 of 3 voters reachable, leader n\d$/m);
   assert.match(status, /^place +(client|voter), database \d+ KiB of \d+ MiB$/m);
   assert.match(status, /^mesh +10\.42\.\S+, up, by \S+, 4 of 4 peers with a handshake$/m);
   assert.match(

@@ -39,7 +39,7 @@ test('of six expected machines, four start a cluster and three do not', async (t
         text ?? '',
         /^waiting +waiting for machines: 3 of 6 seen, 4 required \(consensus\.waiting\)$/m,
       );
-      assert.match(text ?? '', /^ +ended by +start 1 more of the 6 expected machines$/m);
+      assert.match(text ?? '', /^ +fix +start 1 more of the 6 expected machines$/m);
       assert.match(text ?? '', /^ +seen: n2, n3, this node$/m);
     });
 

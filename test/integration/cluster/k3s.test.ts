@@ -117,12 +117,12 @@ async function goBack(machines: readonly Machine[]): Promise<void> {
   assert.ok(server && worker);
   const kube = (...words: string[]) => ['node-agent', 'k3s', 'snapshot', ...words];
   const refused = await worker.exec(kube('save', '/tmp/stolen.db'));
-  assert.match(refused.stderr, /hold all of its secrets/);
+  assert.match(refused.stderr, /cannot take Kubernetes snapshots/);
 
   await server.must(kube('save', '/tmp/kubernetes.db'));
   assert.match(await server.must(kube('list')), /00000001-/);
   const restore = kube('restore', '/tmp/kubernetes.db', '--yes');
-  assert.match((await server.exec(restore)).stderr, /most servers of Kubernetes answer/);
+  assert.match((await server.exec(restore)).stderr, /Kubernetes still has quorum/);
   await server.must([...restore, '--force']);
   for (const [index, machine] of machines.entries()) {
     if (machine === worker) continue;

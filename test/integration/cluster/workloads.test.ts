@@ -33,7 +33,7 @@ test('a role follows moves and labels, and stops when no node may hold it', {
     assert.equal(moved.trim(), `${second.name} holds the role page`);
     assert.equal(await holderOf(machines), second);
     const again = await first.must(['node-agent', 'role', 'move', 'page', second.name], MOVE);
-    assert.match(again, /holds the role page already/);
+    assert.match(again, /already holds the role page/);
 
     assert.equal((await first.must(['node-agent', 'label', second.name])).trim(), 'rack=7');
     await first.must(['node-agent', 'label', second.name, 'retired=', 'rack-']);
@@ -48,7 +48,7 @@ test('a role follows moves and labels, and stops when no node may hold it', {
 
     const refused = await first.exec(['node-agent', 'role', 'move', 'page', second.name], MOVE);
     assert.equal(refused.code, EXIT_CODES.notDone.code, refused.stdout);
-    assert.match(refused.stderr, /does not take the role page: it requires !retired/);
+    assert.match(refused.stderr, /cannot take the role page: it requires !retired/);
     assert.equal(await holderOf(machines), now, 'nothing was changed');
 
     const left = machines.find((machine) => machine !== second && machine !== now);
