@@ -1,7 +1,7 @@
 /** Makes a layer of its folder: `NAME/layer.ts` describes it, and `NAME/files/` holds its files at their paths in the image. */
 import { sourceFiles } from '../build/host.ts';
+import { SERVICE_USERS, type UserName } from '../settings/service-users.ts';
 import type { Layer, LayerFile } from './layer.ts';
-import { type UserName, userNamed } from './users.ts';
 
 /** Permission bits by the path in the image. */
 type Modes = Readonly<Record<string, number>>;
@@ -27,7 +27,7 @@ export function defineLayer(folder: URL, { users, modes, generated, ...descripti
     units: [],
     removes: [],
     ...description,
-    ...(users === undefined ? {} : { users: users.map(userNamed) }),
+    ...(users === undefined ? {} : { users: users.map((name) => ({ name, ...SERVICE_USERS[name] })) }),
     get files() {
       files ??= [...filesIn(folder, modes), ...(generated?.() ?? [])];
       return files;

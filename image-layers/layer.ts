@@ -43,7 +43,7 @@ export interface LayerFile {
 /** The user of a program; its group has the same name and number. */
 export interface LayerUser {
   readonly name: string;
-  /** The same in every image: see users.ts. */
+  /** The same in every image: see settings/service-users.ts. */
   readonly id: number;
   readonly summary: string;
 }

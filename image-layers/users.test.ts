@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_GROUPS } from '../agent/cluster/accounts/system-groups.ts';
+import { SERVICE_IDS, SERVICE_USERS } from '../settings/service-users.ts';
 import { ALL_LAYERS } from './layers.ts';
-import { SERVICE_IDS, SERVICE_USERS } from './users.ts';
 
 test('every service user has its own id in the range', () => {
   const ids = Object.values(SERVICE_USERS).map(({ id }) => id);

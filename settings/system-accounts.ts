@@ -1,12 +1,12 @@
 /** The users and groups that an image has before its first boot, on any base and with any layer. Pure. */
+import { SERVICE_USERS } from './service-users.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 const USERS = words(`
   root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc nobody
   _apt _chrony _rpc _serf dhcpcd etcd haproxy messagebus munge mysql nvpd nvidia-persistenced polkitd prometheus
-  slurm sshd statd syslog tss uuidd k3s-admin`);
-const USER_PATTERN = /^systemd-|^clusteros-(database|etcd|gateway|jupyterhub|metrics|munge|serf|wireguard)$/;
+  slurm sshd statd syslog tss uuidd`);
 
 /** Besides those that are named after a user. */
 const GROUPS = words(`
@@ -18,7 +18,7 @@ const POSSIBLE_GROUPS = words('admin crontab docker libvirt lxd netdev rdma ssl-
 
 /** Whether a program has an account of this name. */
 export function isSystemUser(name: string): boolean {
-  return USERS.includes(name) || USER_PATTERN.test(name);
+  return USERS.includes(name) || name.startsWith('systemd-') || Object.hasOwn(SERVICE_USERS, name);
 }
 
 /** Whether images have a group, but no user, of this name. */

@@ -110,13 +110,16 @@ variables too. They are secrets, and never part of \`node.yaml\`.`,
 function apiPage(): string[] {
   const fieldsOf = (schema: z.ZodType | undefined, io: 'input' | 'output'): string => {
     const top = schema === undefined ? {} : z.toJSONSchema(schema, { io, unrepresentable: 'any' });
-    const names = (top.anyOf ?? top.oneOf ?? [top]).flatMap(({ properties = {} }) => Object.keys(properties));
-    return [...new Set(names)].map(code).join(', ');
+    const forms = top.anyOf ?? top.oneOf ?? [top];
+    const names = forms.flatMap(({ properties = {} }) => Object.keys(properties));
+    const isAlways = (name: string) => forms.every(({ required = [] }) => required.includes(name));
+    return [...new Set(names)].map((name) => code(isAlways(name) ? name : `${name}?`)).join(', ');
   };
   return [
     '# Operations of the agent',
     `The commands of \`node-agent\` call these operations, by HTTP on a socket that only root can open. Bodies are JSON; an
-error is [the same document](json.md) as that of \`--json\`. An operation that needs a quorum waits through one election.`,
+error is [the same document](json.md) as that of \`--json\`. An operation that needs a quorum waits through one election.
+A field with \`?\` can be absent.`,
     fenced('sudo curl --unix-socket /run/clusteros/agent.sock http://localhost/v1/tokens'),
     table(
       ['operation', 'purpose', 'request', 'response', 'needs a quorum'],

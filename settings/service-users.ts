@@ -1,5 +1,4 @@
 /** The user ids of all services. An id never changes and is never reused: state outlives an image. */
-import type { LayerUser } from './layer.ts';
 
 /**
  * Debian and Ubuntu allocate 100 to 999 to system users: adduser upwards from 100, systemd-sysusers downwards from 999.
@@ -19,10 +18,6 @@ export const SERVICE_USERS = {
   'k3s-admin': { id: 877, summary: 'Only its group is used: who may use kubectl' },
   'clusteros-gateway': { id: 878, summary: 'Cluster-OS gateway from the LAN' },
   'clusteros-jupyterhub': { id: 879, summary: 'Cluster-OS notebooks' },
-} as const satisfies Record<string, Omit<LayerUser, 'name'>>;
+} as const satisfies Record<string, { id: number; summary: string }>;
 
 export type UserName = keyof typeof SERVICE_USERS;
-
-export function userNamed(name: UserName): LayerUser {
-  return { name, ...SERVICE_USERS[name] };
-}
