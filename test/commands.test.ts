@@ -180,7 +180,9 @@ test('what goes into an image does not depend on how the builder was started', (
   const globs = [
     'image-layers/**',
     'packer/**',
-    'build/assemble/**',
+    // A seed is no image, and its code has hints.
+    'build/assemble/*',
+    'build/assemble/!(seed)/**',
     'build/docker/compose.ts',
     'build/definition/template.ts',
     'firstboot/{sample,templates,cloud-config}.ts',

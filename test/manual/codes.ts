@@ -108,17 +108,11 @@ export const CONDITIONS: readonly Meaning[] = [
     'SLURM refuses a line of the settings; its own message is shown, and the line is left out',
   ],
   [['k3s.images-missing'], 'this node lacks an archive of `node-agent image load`'],
-  [['k3s.node-not-ready'], 'a node whose machine works has not been ready in Kubernetes for two minutes'],
-  [['k3s.system-pods'], 'a pod that Kubernetes itself needs has not run for two minutes'],
-  [['k3s.draining'], 'this node leaves, and waits for the named pods to move'],
-  [
-    ['k3s.no-quorum'],
-    'most servers of Kubernetes do not answer; it names them and the command for a permanent loss',
-  ],
-  [
-    ['k3s.snapshot-failed'],
-    'this node keeps hourly snapshots of Kubernetes, and three attempts in a row failed',
-  ],
+  [['k3s.node-not-ready'], 'a live node has not been ready in Kubernetes for two minutes'],
+  [['k3s.system-pods'], 'a Kubernetes system pod has not run for two minutes'],
+  [['k3s.draining'], 'this node is leaving, and waits for the named pods to move'],
+  [['k3s.no-quorum'], 'most Kubernetes servers are unreachable; the message names them, and how to recover'],
+  [['k3s.snapshot-failed'], 'the hourly Kubernetes snapshot failed three times in a row'],
   [
     ['gateway.certificate'],
     'the certificate of `expose.certificate` has expired, or expires within two weeks',
@@ -135,7 +129,7 @@ export const CONDITIONS: readonly Meaning[] = [
   [['consensus.expect-differs'], 'nodes have different `consensus.expect`'],
   [
     ['consensus.expect-exceeded'],
-    'more machines than `consensus.expect` before the cluster began: set it to their number',
+    'more machines than `consensus.expect` before the cluster formed: set it to their number',
   ],
   [
     ['consensus.joining', 'consensus.removed'],
@@ -151,7 +145,7 @@ export const CONDITIONS: readonly Meaning[] = [
   ],
   [
     ['consensus.snapshot-failed'],
-    'this node keeps hourly snapshots, and three attempts in a row failed; the message says why',
+    'the hourly etcd snapshot failed three times in a row; the message says why',
   ],
   [['consensus.no-quorum'], 'the missing voters, and how many of them must return'],
   [
@@ -179,8 +173,8 @@ export const CONDITIONS: readonly Meaning[] = [
     'the system of this node has a user or group with the name of an account of the cluster',
   ],
   [['account.refused'], 'an account of the setting `users` was not created; the message says why'],
-  [['home.silent'], 'the server of the shared home directories does not answer: [home](../guides/home.md)'],
-  [['home.full'], 'the shared home directories have no room left'],
+  [['home.silent'], 'the home server is unreachable: [home](../guides/home.md)'],
+  [['home.full'], 'the shared home directories are full'],
   [['home.no-quota', 'home.no-snapshot'], 'their file system has no quotas, or a snapshot of them failed'],
   [['home.missing'], 'the settings name shared home directories, and the image has no layer `home`'],
   [
@@ -189,12 +183,15 @@ export const CONDITIONS: readonly Meaning[] = [
   ],
   [
     ['jupyterhub.no-slurm'],
-    'notebooks cannot start, since no node has the queue of jobs: [notebooks](../guides/notebooks.md)',
+    'notebooks cannot start, since no node runs the SLURM controller: [notebooks](../guides/notebooks.md)',
   ],
   [['consensus.left', 'node.left'], 'this node has left the cluster'],
-  [['node.stopping'], 'it has just left or was evicted: its services are being stopped'],
+  [['node.stopping'], 'this node has left or was evicted, and is stopping its services'],
   [['node.evicted'], 'this node was evicted: the registry, or a majority of the last known voters, says so'],
-  [['node.eviction-claimed'], 'fewer voters say so: not enough, since one of them may be a stolen machine'],
+  [
+    ['node.eviction-claimed'],
+    'a minority of voters report this node as evicted; it keeps running, since one of them may be stolen',
+  ],
   [['consensus.following'], '`recover --follow` was run; the recovered cluster has not been found yet'],
   [['role.NAME.alone'], "no other node has a copy of the role's state; the role continues"],
   [['role.NAME.unkept'], "changes of the role's state cannot be saved, as on a full disk"],
