@@ -5,8 +5,8 @@
  */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { renderSerfWrapper } from '../../../agent/cluster/gossip/operator.ts';
 import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import type { Random } from '../../../agent/testing/random.ts';
 import { clock } from '../../../build/host.ts';
@@ -108,7 +108,8 @@ async function looksWell(machine: Machine, it: StatusDocument | undefined, names
   assert.match(events, /^\d{4}-\S+Z {2}leader\.changed +n\d is the leader$/m);
 
   // As the image installs it; here the plain program comes first on the PATH.
-  await machine.writeFile('/tmp/serf', renderSerfWrapper(machine.paths.run), 0o755);
+  const wrapper = new URL('../../../image-layers/mesh/files/usr/local/bin/serf', import.meta.url);
+  await machine.writeFile('/tmp/serf', readFileSync(wrapper, 'utf8'), 0o755);
   const serf = (await machine.must(['/tmp/serf', 'members'])).trimEnd().split('\n');
   assert.equal(serf.filter((line) => / alive /.test(line)).length, names.length, serf.join('\n'));
 }
