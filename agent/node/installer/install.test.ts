@@ -178,7 +178,7 @@ test('each disk that may not be written to is refused with its reason', NEEDS, a
   await refused([ext4], /no disk is empty/, /holds a file system or volume \(ext4\)/);
   await refused([text], /no disk is empty/, /holds unknown data/);
   await refused([small], /no disk is empty/, /too small: 4.0 GB/);
-  await refused([empty], /no disk but the one/, /the installer runs from it/, empty.path);
+  await refused([empty], /no disk other than the installer's own/, /the installer runs from it/, empty.path);
   if (spawnSync('pvcreate', ['--version']).status === 0) {
     execFileSync('pvcreate', ['-y', '-q', other.path], { stdio: 'pipe' });
     await refused([other], /no disk is empty/, /LVM volume \(LVM2_member\)/);
@@ -216,7 +216,7 @@ for (const [what, exchange, evidence] of [
   [
     'was exchanged for one with data',
     (file: string) => execFileSync('mkfs.ext4', ['-q', '-F', file, '64M']),
-    /its contents was nothing and is a file system or volume \(ext4\)/,
+    /its contents changed from nothing to a file system or volume \(ext4\)/,
   ],
 ] as const) {
   test(`a disk that ${what} during the question is not written`, NEEDS, async (t) => {
@@ -242,7 +242,7 @@ test('a disk that was written to during the question is not written', NEEDS, asy
   const meanwhile = () => writeFileSync(disk.path, 'what nobody saw\n', { flag: 'r+' });
   const { error } = await install(sandbox, source, [disk], { typed: ['yes'], meanwhile });
   assert.equal(error?.code, 'install.exchanged', String(error));
-  assert.match(error?.message ?? '', /its contents was nothing and is unknown data/);
+  assert.match(error?.message ?? '', /its contents changed from nothing to unknown data/);
   assert.match(spawnSync('head', ['-c', '20', disk.path], { encoding: 'utf8' }).stdout, /^what nobody saw/);
 });
 
