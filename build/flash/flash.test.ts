@@ -116,7 +116,7 @@ test('--seed is refused before writing if the image has no seed partition', need
   });
   assert.match(
     (await runCli('flash', '--allow-loop', stick.path, image.raw, '--seed', '/none')).stderr,
-    /no seed/,
+    /seed \/none not found/,
   );
 });
 

@@ -17,6 +17,7 @@ const OF_OTHERS = Object.values({
   journalctl: ['lines', 'no-pager', 'since', 'unit'],
   mariadb: ['execute', 'no-defaults'],
   munged: ['foreground', 'key-file', 'num-threads', 'origin', 'seed-file'],
+  'node-agent': ['reason'],
   proxy: ['default-target'],
   'systemd-run': ['collect', 'description', 'pipe', 'property', 'wait'],
 }).flat();
