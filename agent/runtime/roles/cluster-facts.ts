@@ -35,6 +35,8 @@ export interface ClusterFacts {
   readonly workloads: WorkloadSettings;
   /** Workloads of every node that run on this one. */
   readonly running: readonly string[];
+  /** Those that will run here once something else is ready. */
+  readonly waiting: readonly string[];
   /** Of this node. */
   readonly labels: Labels;
   /** All that are registered, with their labels. */
@@ -85,7 +87,8 @@ export function clusterFactsOf(view: View, resigned: Obstacle | undefined): Clus
     holders: registry?.holders ?? [],
     moves: registry?.moves ?? {},
     workloads: settings.workloads,
-    running: (view.get('workloads') ?? []).filter(({ state }) => state === 'running').map(({ name }) => name),
+    running: workloadsIn(view, 'running'),
+    waiting: workloadsIn(view, 'waiting'),
     labels: changedLabels(settings.labels, registry?.labels?.[identity.id]),
     nodes: [...nodeLabels(registry)].map(([id, labels]) => ({ id, labels })),
   };
@@ -118,4 +121,8 @@ function mayHold(view: View, me: string, consensus: Consensus | undefined): true
 
 function versionsOf(view: View): Card['versions'] {
   return ownCardOf(view)?.versions ?? { agent: '', image: '', serf: '', etcd: '' };
+}
+
+function workloadsIn(view: Pick<View, 'get'>, wanted: 'running' | 'waiting'): string[] {
+  return (view.get('workloads') ?? []).filter(({ state }) => state === wanted).map(({ name }) => name);
 }

@@ -21,6 +21,8 @@ import { readRole } from './watch.ts';
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
 const CALM_LEASE_SECONDS = 10;
+/** How long a move waits for the workload that its role requires: slurmd waits after each move of its controller. */
+const REQUIRED_MS = 30_000;
 
 interface RoleWatchDeps {
   readonly role: Role;
@@ -64,6 +66,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   let lastTryMs = Number.NEGATIVE_INFINITY;
   let restUntilMs = Number.NEGATIVE_INFINITY;
 
+  const answer = createMoveAnswer(role);
   const roleHold = createRoleHold({
     role: role.name,
     client,
@@ -138,11 +141,12 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
       );
       if (decision.act === 'take') void attempt(decision.silent);
       if (decision.act === 'resign') void roleHold.resign(decision.reason ?? 'it may no longer run here');
+      const { said, atMs = Number.POSITIVE_INFINITY } = answer(now, may, decision, nowMs);
       return {
         state: stateOf(role, decision, roleHold, now.me, address),
-        ...(move?.to === now.me && move.answer === undefined ? { answer: answerOf(may, decision) } : {}),
+        answer: said,
         conditions: conditionsOf(role.name, decision),
-        againMs: decision.atMs === undefined ? 30_000 : Math.max(10, decision.atMs - nowMs),
+        againMs: Math.max(10, Math.min(decision.atMs ?? nowMs + 30_000, atMs) - nowMs),
       };
     },
   };
@@ -199,6 +203,25 @@ function mayRun(role: Role, clusterFacts: ClusterFacts, isIdle: boolean): true |
   const fit = fits(role.needs, clusterFacts.versions, clusterFacts.voterVersions);
   if (fit === true) return true;
   return { reason: fit, endedBy: 'install the same image as on the other nodes' };
+}
+
+/** @returns a function to this node's answer to a move, or to the time by which it has one */
+function createMoveAnswer(role: Role) {
+  let asked: { readonly fence: string; readonly untilMs: number } | undefined;
+  return (
+    now: ClusterFacts,
+    may: true | Obstacle,
+    decision: Decision,
+    nowMs: number,
+  ): { said?: Move['answer']; atMs?: number } => {
+    const move = now.moves[role.name];
+    if (move?.to !== now.me || move.answer !== undefined) return {};
+    if (asked?.fence !== move.fence) asked = { fence: move.fence, untilMs: nowMs + REQUIRED_MS };
+    const isComing = may !== true && role.requires !== undefined && now.waiting.includes(role.requires);
+    if (isComing && nowMs < asked.untilMs && mayRun(role, now, false) === true)
+      return { atMs: asked.untilMs };
+    return { said: answerOf(may, decision) };
+  };
 }
 
 /** Absent while this node knows too little. */
