@@ -180,9 +180,7 @@ test('what goes into an image does not depend on how the builder was started', (
   const globs = [
     'image-layers/**',
     'packer/**',
-    // A seed is no image, and its code has hints.
-    'build/assemble/*',
-    'build/assemble/!(seed)/**',
+    'build/assemble/**',
     'build/docker/compose.ts',
     'build/definition/template.ts',
     'firstboot/{sample,templates,cloud-config}.ts',

@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { seedFiles } from '../../firstboot/seed.ts';
 import { encodingOf } from '../../settings/text.ts';
-import { SEED_INTENT, writeVolume } from '../assemble/seed/volume.ts';
+import { writeVolume } from '../assemble/seed/volume.ts';
 import { DEFINITION_NAME, loadDefinition } from '../definition/load.ts';
 import { definitionTemplate } from '../definition/template.ts';
 import { OperatorError } from '../errors.ts';
@@ -13,7 +13,7 @@ import { assertMayFill, assertMayWrite, writeOutput } from '../may-write.ts';
 import type { Register } from './context.ts';
 import { IGNORE_HEADING, keepOutOfGit } from './out-of-git.ts';
 import { SCHEMA_FILE } from './schema.ts';
-import { KEY_NAME, seedInput } from './seed.ts';
+import { KEY_NAME, SEED_INTENT, seedInput } from './seed.ts';
 
 /** FAT, for it can be edited by hand. */
 const SEED_NAME = 'seed.img';

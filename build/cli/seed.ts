@@ -6,13 +6,13 @@ import { readClusterKey, readJoinToken, readPublicKeys } from '../../firstboot/s
 import { type SeedInput, seedFiles } from '../../firstboot/seed.ts';
 import { hasFixedAddress } from '../../settings/netplan-devices.ts';
 import { NO_LOGIN_BY_CERTIFICATE } from '../../settings/ssh-keys.ts';
-import { SEED_FORMATS, SEED_INTENT, type SeedFormat, writeVolume } from '../assemble/seed/volume.ts';
+import { isUneditedSeed, SEED_FORMATS, type SeedFormat, writeVolume } from '../assemble/seed/volume.ts';
 import type { Definition } from '../definition/definition.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName } from '../file-systems.ts';
 import { COMMAND, pasteable, places, SUDO_COMMAND } from '../host.ts';
-import { assertMayWrite, outputFile } from '../may-write.ts';
+import { assertMayWrite, type Intent, outputFile } from '../may-write.ts';
 import type { Context, Register } from './context.ts';
 import { keepOutOfGit } from './out-of-git.ts';
 
@@ -32,6 +32,13 @@ interface SeedFlags {
 const OUTPUTS: Readonly<Record<SeedFormat, string>> = { iso: 'seed.iso', fat: 'seed.img' };
 
 export const KEY_NAME = 'cluster.key';
+
+export const SEED_INTENT: Intent = {
+  what: 'the seed',
+  ours: isUneditedSeed,
+  onDevice: (device: string) =>
+    `${COMMAND} seed --format fat --output seed.img; ${SUDO_COMMAND} flash ${device} seed.img`,
+};
 
 export const registerSeed: Register = (program, context) => {
   program

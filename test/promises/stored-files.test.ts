@@ -6,7 +6,7 @@ import { settingsSchema } from '../../agent/base/config/settings.ts';
 import { readFacts } from '../../agent/node/status/facts.ts';
 import { infoOf } from '../../agent/node/status/info.ts';
 import { makeSandbox } from '../../agent/testing/sandbox.ts';
-import { SEED_INTENT } from '../../build/assemble/seed/volume.ts';
+import { isUneditedSeed } from '../../build/assemble/seed/volume.ts';
 import { readHostFacts } from '../../build/definition/host-facts.ts';
 import { loadDefinition } from '../../build/definition/load.ts';
 import { makePlan, warningsOf } from '../../build/definition/make-plan.ts';
@@ -91,10 +91,10 @@ test('edited seeds and compose files of a539aac are not taken for ours', async (
   for (const name of ['::user-data', '::notes.txt', '::clusteros/notes.txt']) {
     copyFileSync(fat, at('edited.img'));
     await run(['mcopy', '-o', '-i', at('edited.img'), own, name]);
-    assert.equal(await SEED_INTENT.ours(readFileSync(at('edited.img'))), false, name);
+    assert.equal(await isUneditedSeed(readFileSync(at('edited.img'))), false, name);
   }
   await run(['xorriso', '-dev', iso, '-map', own, '/user-data']);
-  assert.equal(await SEED_INTENT.ours(readFileSync(iso)), false);
+  assert.equal(await isUneditedSeed(readFileSync(iso)), false);
   const compose = text('project/compose.yaml');
   const edits = [
     ['tty: true', 'tty: true\n    restart: always'],

@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { SEED_LABEL, type SeedFile, volumeId } from '../../../firstboot/seed.ts';
 import { OperatorError } from '../../errors.ts';
-import { COMMAND, files, run, SUDO_COMMAND, thisMachine, tryRun } from '../../host.ts';
-import type { Intent } from '../../may-write.ts';
+import { COMMAND, files, run, thisMachine, tryRun } from '../../host.ts';
 import { buildFat } from '../fat/build.ts';
 import { imageOf, wholeImage } from '../segments.ts';
 import { isFirstIso, MOST_FILES, matchesSerial, mayBeFirstFat } from './first-volumes.ts';
@@ -37,13 +36,10 @@ export async function writeVolume(
   await files.writeAtomic(target, withTail(volume), 0o600);
 }
 
-/** For the gateway, before a volume is written where the operator says. */
-export const SEED_INTENT: Intent = {
-  what: 'the seed',
-  ours: async (bytes) => isOwnVolume(bytes) || isFirstIso(bytes) || (await isFirstFat(bytes)),
-  onDevice: (device: string) =>
-    `${COMMAND} seed --format fat --output seed.img; ${SUDO_COMMAND} flash ${device} seed.img`,
-};
+/** Whether bytes are a volume that some release wrote, and that nobody has edited. */
+export async function isUneditedSeed(bytes: Buffer): Promise<boolean> {
+  return isOwnVolume(bytes) || isFirstIso(bytes) || (await isFirstFat(bytes));
+}
 
 function withTail(volume: Buffer): Buffer {
   const tail = Buffer.alloc(TAIL);
