@@ -54,12 +54,11 @@ export async function askMembers(context: Context): Promise<readonly MemberView[
 /** Have the running agent perform an operation: on a slow machine it takes longer in proportion. @throws as {@link ask} */
 export async function call<Request extends z.ZodType, Response extends z.ZodType>(
   { paths }: Pick<Context, 'paths'>,
-  { method, path, needs, timeoutMs }: Operation<never, Request, Response>,
+  { method, path, isLocal, timeoutMs = ORDER_MS }: Operation<never, Request, Response>,
   ...[request]: Request extends z.ZodUndefined ? [] : [request: z.input<Request>]
 ): Promise<z.output<Response>> {
   const { answerMs = ANSWER_MS } = (await readLastKnown(paths)) ?? {};
-  const isLocal = method === 'GET' && needs === undefined && timeoutMs === undefined;
-  const limitMs = isLocal ? answerMs : atPace(timeoutMs ?? ORDER_MS, answerMs);
+  const limitMs = isLocal ? answerMs : atPace(timeoutMs, answerMs);
   return method === 'GET' ? ask(paths.socket, path, limitMs) : order(paths.socket, path, request, limitMs);
 }
 

@@ -22,6 +22,7 @@ export const listSnapshots = defineOperation({
   path: '/v1/snapshots',
   summary: 'list the etcd snapshots on this node, oldest first',
   response: snapshotList,
+  isLocal: true,
   handle: async ({ consensus }: CoreContext) => ({ snapshots: await consensus.listSnapshots() }),
 });
 

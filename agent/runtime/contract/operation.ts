@@ -20,8 +20,10 @@ export interface Operation<
   readonly response: Response;
   /** What the agent waits for before it calls the handler: see `preconditions.ts`. */
   readonly needs?: readonly ('quorum' | 'registry')[];
-  /** How long a client waits on a machine of the usual pace; when absent a minute, or seconds for a GET without needs. */
+  /** How long a client waits on a machine of the usual pace; a minute when absent. */
   readonly timeoutMs?: number;
+  /** The handler waits for nothing, so a client waits only as long as for the status. */
+  readonly isLocal?: true;
   /** @throws AgentError, which reaches the client with its code, evidence, fix and exit code */
   handle(deps: Deps, request: z.output<Request>): Promise<z.output<Response>>;
 }
@@ -46,8 +48,6 @@ export interface Member {
   readonly evicted: boolean;
 }
 
-/** For a handler that asks other nodes. */
-export const MINUTE_MS = 60_000;
 /** Engines stop in order, and databases can be large. */
 export const LONG_MS = 300_000;
 

@@ -5,7 +5,6 @@ import { createKeep } from '../../cluster/registry/keep.ts';
 import {
   defineOperation,
   type Member,
-  MINUTE_MS,
   nodeRequest,
   type OperationContext,
 } from '../../runtime/contract/operation.ts';
@@ -22,7 +21,6 @@ export const showHome = defineOperation({
   path: '/v1/home',
   summary: 'show the home server and the progress of a move',
   response: homeView,
-  timeoutMs: MINUTE_MS,
   async handle(context: OperationContext) {
     await awaitRegistry(context);
     return currentHome(context).view;

@@ -22,6 +22,7 @@ export const listKubeSnapshots = defineOperation({
   path: '/v1/k3s/snapshots',
   summary: 'list the Kubernetes snapshots on this node, oldest first',
   response: snapshotList,
+  isLocal: true,
   handle: async ({ paths }: K3sContext) => ({ snapshots: await listSnapshots(kubeFolder(paths)) }),
 });
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { expected } from '../../base/errors.ts';
 import { type Done, doneSchema } from '../../cluster/engine/done.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import { defineOperation, MINUTE_MS, nodeRequest } from '../../runtime/contract/operation.ts';
+import { defineOperation, nodeRequest } from '../../runtime/contract/operation.ts';
 import type { Service, ServiceContext, ServiceHooks } from '../../runtime/contract/service.ts';
 import { type LostJob, lostJob } from './recovery/record.ts';
 import { type AskController, createControllerClient } from './requests/client.ts';
@@ -18,7 +18,6 @@ export const listLostJobs = defineOperation({
   path: '/v1/slurm/lost',
   summary: 'list the jobs that a controller crash removed from the queue, oldest first',
   response: z.object({ jobs: z.array(lostJob) }),
-  timeoutMs: MINUTE_MS,
   async handle({ controller }: SlurmContext) {
     const jobs: LostJob[] = [];
     for (let from: number | undefined = 0; from !== undefined; ) {
