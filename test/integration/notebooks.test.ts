@@ -74,8 +74,9 @@ describe('a course with notebooks', { skip }, () => {
 
   test('SSH reaches login nodes, and other nodes only as a part of a job', async () => {
     const [from, to] = [room.cluster.machine('node1'), room.cluster.machine('node2')];
-    // Containers start none.
-    await to.must(['sh', '-c', 'ssh-keygen -A && mkdir -p /run/sshd && systemd-run /usr/sbin/sshd -D']);
+    // Containers start none. After a few refusals it would drop every connection from that node for a while.
+    const sshd = 'systemd-run /usr/sbin/sshd -D -oPerSourcePenalties=no';
+    await to.must(['sh', '-c', `ssh-keygen -A && mkdir -p /run/sshd && ${sshd}`]);
     await from.must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-Ccourse', '-f', '/tmp/key']);
     for (const name of ['eva', 'finn']) await user(from, 'key', 'add', name, '/tmp/key.pub');
     await user(from, 'group', 'add', 'sudo', 'finn');
