@@ -1,7 +1,7 @@
 import { meshRange, type OwnRange } from '../../../settings/ranges.ts';
 import { nodeName } from '../../base/config/name.ts';
 import type { Settings } from '../../base/config/settings.ts';
-import { AgentError, isExpected } from '../../base/errors.ts';
+import { AgentError } from '../../base/errors.ts';
 import { clock, links as gateway, network, udpSend } from '../../base/host.ts';
 import { shortHash } from '../../node/identity/identity.ts';
 import { conditionOf } from '../../node/status/status.ts';
@@ -133,11 +133,7 @@ export function meshController(
       } catch (error) {
         // The next pass reads everything again.
         own.forget();
-        if (!(error instanceof AgentError)) throw error;
-        // A program that is late on a busy machine says nothing about the interface, and without the mesh etcd and the
-        // roles stop. A failed pass leaves the last output.
-        const before = view.get('mesh');
-        if (isExpected(error, 'program.timeout') && before?.ready && before.address === address) throw error;
+        if (!(error instanceof AgentError) || isOnlyLate(error, view.get('mesh'), address)) throw error;
         return notReady(address, [...conditions, conditionOf(error)]);
       }
     },
@@ -145,6 +141,14 @@ export function meshController(
       watch.close();
     },
   };
+}
+
+/**
+ * A program that is late on a busy machine says nothing about an interface that was up, and without the mesh etcd and the
+ * roles stop. A pass that throws leaves the last output.
+ */
+function isOnlyLate(error: AgentError, before: Mesh | undefined, address: string): boolean {
+  return error.code === 'program.timeout' && before?.ready === true && before.address === address;
 }
 
 function seenIn(dump: Dump, contacts: Contacts, nowMs: number): ReadonlyMap<string, SeenPeer> {
