@@ -106,19 +106,12 @@ test('systemd refuses a broken unit, template or drop-in', (t) => {
 });
 
 const LONGEST_LITERAL = 10;
-/** The languages of the long literals that a file may keep. */
-const MAY_BE_LONG: Readonly<Record<string, readonly string[]>> = {
-  // Generated from the command table, for bash, zsh and fish. Their tests run them in these shells.
-  'agent/interface/cli/reference/completion.ts': ['shell', 'shell', 'shell'],
-};
-
 test(`no shell, Python or unit literal exceeds ${LONGEST_LITERAL} lines`, () => {
   const found = [...SOURCES]
     .filter(([file]) => /\.(ts|mjs)$/.test(file))
     .map(([file, text]) => [file, longScriptsIn(text, LONGEST_LITERAL)] as const)
     .filter(([, places]) => places.length > 0);
-  const languages = found.map(([file, places]) => [file, places.map((place) => place.replace(/^\d+: /, ''))]);
-  assert.deepEqual(Object.fromEntries(languages), MAY_BE_LONG, `move it into a file: ${found.join('; ')}`);
+  assert.deepEqual(found, [], 'move it into a file');
 });
 
 test('a long literal is found in each language and spelling', () => {

@@ -85,7 +85,9 @@ async function bundleIn(tree: LockedTree, version: string): Promise<Bundle> {
 /** For agent/base/host/embedded.ts: the texts by their paths below agent/. */
 function agentScripts(): Record<string, string> {
   const folder = path.join(ROOT, 'agent');
-  const names = sourceFiles.namesBelow(folder).filter((name) => /(?<!\btest(ing|data)\/.*)\.sh$/.test(name));
+  const names = sourceFiles
+    .namesBelow(folder)
+    .filter((name) => /(?<!\btest(ing|data)\/.*)\.(sh|in)$/.test(name));
   return Object.fromEntries(
     names.map((name) => [name, sourceFiles.text(pathToFileURL(path.join(folder, name)))]),
   );

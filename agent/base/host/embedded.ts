@@ -1,7 +1,7 @@
 /** Scripts of the agent. The executable has no files beside it, so it carries their texts. */
 import { readFileSync } from 'node:fs';
 
-/** Every `*.sh` below agent/ as JSON, put in by build/agent/source.ts; absent when the TypeScript runs directly. */
+/** Every `*.sh` and template `*.in` below agent/ as JSON, put in by build/agent/source.ts; absent when the TypeScript runs directly. */
 declare const CLUSTEROS_SCRIPTS: string | undefined;
 
 /** @param name its path below agent/ */

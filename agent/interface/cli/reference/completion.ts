@@ -1,7 +1,8 @@
 /**
  * Completion scripts. Each walks the typed words to a state, and looks up what may follow: `/token/create` for an
- * argument, `/token/create/-` for an option, `/token/create/--ttl` for its value. Pure.
+ * argument, `/token/create/-` for an option, `/token/create/--ttl` for its value.
  */
+import { embeddedScript } from '../../../base/host/embedded.ts';
 import type { CommandEntry } from './command-tree.ts';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
@@ -54,21 +55,18 @@ function tableOf(program: string, tree: readonly CommandEntry[]): Table {
   };
 }
 
+/** A template of completion/, with each `{{name}}` replaced. */
+function filled(template: Shell | 'walk', values: Readonly<Record<string, string>>): string {
+  const text = embeddedScript(`interface/cli/reference/completion/${template}.in`);
+  return text.replace(/\{\{(\w+)\}\}/g, (whole, name: string) => values[name] ?? whole);
+}
+
 const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
 const anyOf = (keys: readonly string[]) => keys.map(quoted).join(' | ');
 
 /** The body of the loop over the typed words, for bash and zsh. What follows `--` is another program's. */
 function walk({ commands, withValue }: Table): string {
-  return `    if [[ -n $option && $word != -* ]]; then
-      option=
-      continue
-    fi
-    option=
-    case $state/$word in
-      */--) return ;;
-      ${anyOf(commands)}) state=$state/$word ;;
-      ${anyOf(withValue)}) option=/$word ;;
-    esac`;
+  return filled('walk', { commands: anyOf(commands), withValue: anyOf(withValue) }).trimEnd();
 }
 
 /** Source: "Programmable Completion" in bash(1). */
@@ -77,25 +75,7 @@ function bash(table: Table): string {
     const names = quoted(words.map(({ name }) => name).join(' '));
     return `    ${anyOf(keys)}) words=${names}${files ? ' files=1' : ''} ;;`;
   });
-  return `# bash completion for ${table.program}
-_${table.id}() {
-  local current=\${COMP_WORDS[COMP_CWORD]} state= option= words= files= word
-  COMPREPLY=()
-  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    # bash makes three words of --option=value.
-    [[ $word == = ]] && continue
-${walk(table)}
-  done
-  [[ $current == = ]] && current=
-  [[ $current == -* ]] && option=/-
-  case $state$option in
-${cases.join('\n')}
-  esac
-  mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
-  [[ -z $files ]] || compopt -o default
-}
-complete -F _${table.id} ${table.program}
-`;
+  return filled('bash', { program: table.program, id: table.id, walk: walk(table), cases: cases.join('\n') });
 }
 
 /** For a folder of fpath, where the function needs the name of its file, or to be sourced. Source: zshcompsys(1). */
@@ -104,27 +84,7 @@ function zsh(table: Table): string {
     const offers = words.map(({ name, summary }) => quoted(summary === '' ? name : `${name}:${summary}`));
     return `    ${anyOf(keys)}) offers=(${offers.join(' ')})${files ? ' files=1' : ''} ;;`;
   });
-  return `#compdef ${table.program}
-_${table.program}() {
-  local state= option= files= word
-  local -a offers
-  for word in "\${(@)words[2,CURRENT-1]}"; do
-${walk(table)}
-  done
-  if [[ $PREFIX == --*=* ]]; then
-    option=/\${PREFIX%%=*}
-    compset -P 1 '*='
-  elif [[ $PREFIX == -* ]]; then
-    option=/-
-  fi
-  case $state$option in
-${cases.join('\n')}
-  esac
-  _describe ${table.program} offers && [[ -z $files ]] && return
-  [[ -n $files ]] && _files
-}
-if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _${table.program} "$@"; else compdef _${table.program} ${table.program}; fi
-`;
+  return filled('zsh', { program: table.program, walk: walk(table), cases: cases.join('\n') });
 }
 
 /** Source: "Writing your own completions" in fish-completions(1). */
@@ -138,38 +98,11 @@ function fish({ program, id, commands, withValue, states }: Table): string {
       ...(files ? ['            printf \'%s\\n\' "$before"(__fish_complete_path "$current")'] : []),
     ].join('\n');
   });
-  return `# fish completion for ${program}
-function __${id}_offers
-    set -l state ''
-    set -l option ''
-    for word in (commandline -opc)[2..]
-        if test -n "$option"; and not string match -q -- '-*' $word
-            set option ''
-            continue
-        end
-        set option ''
-        switch "$state/$word"
-            case '*/--'
-                return
-            case ${commands.map(word).join(' ')}
-                set state "$state/$word"
-            case ${withValue.map(word).join(' ')}
-                set option "/$word"
-        end
-    end
-    set -l current (commandline -ct)
-    set -l before ''
-    if set -l parts (string match -r -- '^(--[^=]+)=(.*)' "$current")
-        set option "/$parts[2]"
-        set before "$parts[2]="
-        set current "$parts[3]"
-    else if string match -q -- '-*' "$current"
-        set option /-
-    end
-    switch "$state$option"
-${cases.join('\n')}
-    end
-end
-complete -c ${program} -f -a '(__${id}_offers)'
-`;
+  return filled('fish', {
+    program,
+    id,
+    commands: commands.map(word).join(' '),
+    withValue: withValue.map(word).join(' '),
+    cases: cases.join('\n'),
+  });
 }
