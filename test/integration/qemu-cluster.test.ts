@@ -103,9 +103,13 @@ async function isInOrder(machine: Machine, count: number, key: string): Promise<
   const journal = await machine.must(['journalctl', '--boot', '--no-pager', '--output=short-full']);
   const warnings = ['--unit=node-agent', '--unit=clusteros-*', '--priority=warning', '--output=cat'];
   const warned = await machine.must(['journalctl', '--boot', '--no-pager', ...warnings]);
+  // A holder whose lease ran out may commit nothing more. For any other end of a role, that is a fault.
+  const lapses = journal.match(/role ended here .*lease could not be renewed in time/g)?.length ?? 0;
+  const unsaved = warned.match(new RegExp(UNSAVED, 'g'))?.length ?? 0;
   const serious = warned
     .split('\n')
-    .filter((line) => line !== '' && !SLOWNESS.test(line) && !FIRST_TRY.test(line));
+    .filter((line) => line !== '' && !SLOWNESS.test(line) && !FIRST_TRY.test(line))
+    .filter((line) => !UNSAVED.test(line) || unsaved > lapses);
   assert.deepEqual(serious, [], `warnings of ${machine.name}`);
   const running = await machine.must(['ps', '-ww', '-eo', 'args=']);
   const rpcSecret = (await machine.readText(`${machine.paths.run}/serf/rpc-secret`)).trim();
@@ -119,6 +123,8 @@ async function isInOrder(machine: Machine, count: number, key: string): Promise<
 /** What a machine may say that gets too little of its processor: here that is the host's fault. */
 const SLOWNESS =
   /in time|timed out|result '(timeout|signal)'|status=9\/KILL|not answer|not finished after|loop is stuck/;
+
+const UNSAVED = /last changes were not saved/;
 
 /** Of slurmd, when its way through the mesh comes a moment after the controller. */
 const FIRST_TRY = /Unable to contact slurm controller|failed to load configs. Retrying/;
