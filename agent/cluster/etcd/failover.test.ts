@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { authorityFrom } from '../consensus/certificates/authority.ts';
 import { createEtcdClient } from './client.ts';
 import { DEMOTED_MS, rank } from './endpoints.ts';
+import { createFailover } from './failover.ts';
 import { materialOf } from './testing/rig.ts';
 import { EtcdError, type TlsMaterial } from './types.ts';
 
@@ -104,6 +105,25 @@ test('an endpoint that may have died is probed before it gets a write', async (t
   await client.put('a', 'c');
   assert.deepEqual(dead.asked, ['/v3/kv/range']);
   assert.deepEqual(well.asked, ['/v3/kv/range', '/v3/kv/put', '/v3/kv/put']);
+});
+
+test('after a probe that took all the time, no write is sent, and the next needs no probe', async (t) => {
+  let [nowMs, probes] = [0, 0];
+  t.mock.method(performance, 'now', () => nowMs);
+  const probe = async () => {
+    probes += 1;
+    nowMs += 3_500;
+  };
+  const failover = createFailover(
+    () => ['a', 'b'],
+    () => 3_000,
+    probe,
+  );
+  const sent = [];
+  const write = () => failover.run('write', async (...call) => sent.push(call));
+  await assert.rejects(write(), { code: 'etcd.timeout', outcomeUnknown: false });
+  await write();
+  assert.deepEqual([probes, sent], [1, [['a', 3_000]]]);
 });
 
 test('a write that was refused for lack of a leader is retried elsewhere', async (t) => {

@@ -60,6 +60,9 @@ export function createFailover(
             if (kind === 'write' && round.length > 1 && !isFresh(endpoint)) {
               tried = 'read';
               await probe(endpoint, share);
+              self.worked(endpoint);
+              // A starved process sees the answer late. A write without time would fail with an unknown outcome.
+              if (leftMs() <= 0) throw outOfTime();
               tried = kind;
             }
             const result = await act(endpoint, kind === 'read' ? share : leftMs());
@@ -96,6 +99,10 @@ function certain(error: EtcdError): EtcdError {
   if (!error.outcomeUnknown) return error;
   const { code, message, evidence, fix } = error;
   return new EtcdError({ code, message, evidence, fix, cause: error, elsewhere: error.elsewhere });
+}
+
+function outOfTime(): EtcdError {
+  return new EtcdError({ code: 'etcd.timeout', message: 'etcd did not answer in time', elsewhere: 'none' });
 }
 
 function nowhere(): EtcdError {
