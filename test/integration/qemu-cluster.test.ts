@@ -25,7 +25,7 @@ consensus:
   timers: slowest
 `;
 
-/** What an emulated processor has little time for, and containers show. */
+/** With these, three emulated machines want more than two processors: they miss even the longest lease. */
 const NO_JOBS = `workloads:
   slurm-controller: { enabled: false }
   slurm-node: { enabled: false }
@@ -37,33 +37,30 @@ const NO_JOBS = `workloads:
  * docker.test.ts lives the same life in containers, and tries from inside the same units what they may reach; single
  * machines with their own kernel are in first-boot.test.ts and install.test.ts.
  */
-const PAIR = depth('two emulated machines of one image and one seed', 8);
-const LIFE = depth('the whole life of three emulated machines, their jobs, and what their units reach', 30);
+const PAIR = depth(
+  'two emulated machines of one image and one seed, their jobs, and what their units reach',
+  12,
+);
+const LIFE = depth('the whole life of three emulated machines', 20);
 
-test('two machines with the same image and seed form one cluster', { skip: PAIR }, async (t) => {
+test('two machines with the same image and seed form one cluster, and run jobs', {
+  skip: PAIR,
+}, async (t) => {
   const key = newKey();
-  await withMachines(
-    t,
-    { machines: 2, seed: { key, nodeYaml: yamlFor(2) + NO_JOBS } },
-    async ({ machines }) => {
-      await becomeOne(machines, LONG_MS);
-      await areInOrder(machines, key);
-    },
-  );
+  await withMachines(t, { machines: 2, seed: { key, nodeYaml: yamlFor(2) } }, async ({ machines }) => {
+    await becomeOne(machines, LONG_MS);
+    await areInOrder(machines, key);
+    await takesJobs(machines[0], machines.length);
+    await assertConfined(machines[0]);
+  });
 });
 
-test('three machines stay one cluster through failures, and run jobs', { skip: LIFE }, async (t) => {
+test('three machines stay one cluster through failures', { skip: LIFE }, async (t) => {
   const key = newKey();
-  await withMachines(t, { machines: 3, seed: { key, nodeYaml: yamlFor(3) } }, (cluster) =>
+  await withMachines(t, { machines: 3, seed: { key, nodeYaml: yamlFor(3) + NO_JOBS } }, (cluster) =>
     liveThrough(cluster, {
       deadlineMs: LONG_MS,
-      look: async (machines) => {
-        await areInOrder(machines, key);
-        const [first] = machines;
-        assert.ok(first !== undefined);
-        await takesJobs(first, machines.length);
-        await assertConfined(first);
-      },
+      look: (machines) => areInOrder(machines, key),
       reboot: ({ hardware }) => rebootGuest(hardware),
     }),
   );
