@@ -154,8 +154,10 @@ function tooMuch(argv: Argv, limit: number): AgentError {
 }
 
 /** Ready to paste into a shell. */
+/** A script among the words is left out. */
 function quoted(argv: Argv): string {
   return argv
+    .map((word) => (word.includes('\n') ? '...' : word))
     .map((word) => (/^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
     .join(' ');
 }

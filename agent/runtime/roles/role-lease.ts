@@ -69,7 +69,7 @@ export function createRoleLease({ file, isRead, address, addresses, failed }: Ro
       void write();
       // The kernel takes it away in time; the next beat asks again.
       if (!hasAddress || address === undefined) return;
-      addresses.hold(address, endsMs).catch((error) => failed(error, 'mesh.'));
+      addresses.hold(address, endsMs).catch((error) => failed(error, 'mesh.', 'program.timeout'));
     },
     end() {
       [endsMs, hasAddress] = [0, false];
