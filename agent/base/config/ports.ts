@@ -16,6 +16,8 @@ export interface Port {
   readonly systemOnly?: boolean;
   /** It listens on addresses of the mesh alone: the machine may have a service of its own on the same port. */
   readonly boundToMesh?: boolean;
+  /** Of this range only what no other entry has; whatever else listens there stays as open to the LAN as it is. */
+  readonly isRest?: boolean;
   /** Pods on this node reach it too. */
   readonly forPods?: boolean;
 }

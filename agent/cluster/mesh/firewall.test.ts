@@ -46,7 +46,7 @@ test('an adopted machine keeps its own ports, and what is for the mesh alone sta
   assert.match(rules, /^\t\tiifname "wg0" drop$/m);
   assert.match(rules, /^\t\tip daddr 10\.42\.0\.0\/16 drop$/m);
   assert.match(rules, /^\t\ttcp dport 6818 drop comment "jobs \(slurmd\)"$/m);
-  assert.doesNotMatch(rules, /dport (22|80|9100) drop/);
+  assert.doesNotMatch(rules, /dport (22|80|9100|1024-65535) drop/);
   const { status, stderr } = spawnSync('unshare', ['--net', 'nft', '-f', '-'], {
     input: rules,
     encoding: 'utf8',

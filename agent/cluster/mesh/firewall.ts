@@ -22,7 +22,7 @@ export function renderFirewall(
 ): string {
   const fromMesh = `iifname "${mesh.interface}"`;
   const listed = ports.flatMap((port) => {
-    if (port.audience === 'node') return [];
+    if (port.audience === 'node' || port.isRest) return [];
     const ways = [
       port.audience === 'mesh' ? [fromMesh] : [],
       ...(port.forPods ? [[`iifname "${PODS}"`]] : []),
@@ -40,6 +40,7 @@ export function renderFirewall(
     ...listed,
     ...more('firewall.open', firewall.open, []),
     ...more('firewall.mesh_open', firewall.mesh_open, [fromMesh]),
+    ...theRest(ports, fromMesh),
   ];
   const isClosed = firewall.lan === 'closed';
   const guarded = ports.filter(({ systemOnly }) => systemOnly);
@@ -72,9 +73,22 @@ ${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `iifname "${PODS}
 `;
 }
 
+/** Wide ranges of the mesh come last, and open nothing that is for this node alone. */
+function theRest(ports: readonly Port[], fromMesh: string): string[] {
+  const rules = (some: readonly Port[], verdict: string) =>
+    some.flatMap((port) =>
+      protocolsOf(port).map(
+        (protocol) => `${fromMesh} ${protocol} dport ${port.port} ${verdict} comment "${port.summary}"`,
+      ),
+    );
+  const ranges = ports.filter(({ isRest }) => isRest);
+  const local = ports.filter(({ audience }) => audience === 'node');
+  return ranges.length === 0 ? [] : [...rules(local, 'drop'), ...rules(ranges, 'accept')];
+}
+
 /** On a machine whose other ports are its own business: what belongs to the mesh is still reached through it alone. */
 function onlyByMesh({ interface: name, range }: Settings['mesh'], ports: readonly Port[]): string[] {
-  const inMesh = ports.filter(({ audience, boundToMesh }) => audience === 'mesh' && !boundToMesh);
+  const inMesh = ports.filter((port) => port.audience === 'mesh' && !port.boundToMesh && !port.isRest);
   return [
     `iifname "${name}" drop`,
     `ip daddr ${range} drop`,

@@ -106,6 +106,7 @@ inNamespaces(import.meta.filename, () => {
     assert.equal(open(LANS[0], 7374), 2);
     assert.equal(open(addresses[0], 7374), 1);
     assert.equal(open(addresses[0], 7950), 2);
+    assert.equal(open(addresses[0], 29_500), 1);
     assert.ok(pings(machines[1], addresses[0]));
     assert.ok(pings(machines[1], LANS[0]));
   });

@@ -16,7 +16,7 @@ import { depth } from '../../depth.ts';
 
 const NODE_YAML = `consensus: { expect: 3 }
 workloads: { node-metrics: { where: "!bare" } }
-firewall: { mesh_open: [tcp/5000] }
+firewall: { mesh_open: [tcp/500] }
 `;
 /** Exit code of curl. */
 const COULD_NOT_CONNECT = 7;
@@ -77,12 +77,12 @@ test('every node has an exporter on the mesh, even when the agent fails', { skip
 async function onlyWhatIsListed(from: Machine, to: Machine): Promise<void> {
   const { mesh } = await to.agentStatus();
   const address = mesh?.address ?? '';
-  assert.deepEqual(await portStates(from, address, [7374, 9100, 5000, 5001]), {
+  assert.deepEqual(await portStates(from, address, [7374, 9100, 500, 501]), {
     7374: 'open',
     9100: 'open',
     // Nobody listens, and the firewall lets that be known.
-    5000: 'closed',
-    5001: 'silent',
+    500: 'closed',
+    501: 'silent',
   });
   const connects = async (uid: number, url: string) => {
     const user = ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'];
