@@ -1,11 +1,14 @@
 /** Layer files hold real values. Where TypeScript has the same value, the two must agree. */
+
 import assert from 'node:assert/strict';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { BACKUP_MARK, HOME_STORE, SHARED_HOMES } from '../agent/base/config/home.ts';
+import { pathsFrom } from '../agent/base/paths.ts';
 import { ACCOUNT_IDS } from '../agent/base/records/records.ts';
+import { OWN_ACCOUNT_PATH } from '../agent/cluster/accounts/own-account.ts';
 import { SYSTEM_GROUPS } from '../agent/cluster/accounts/system-groups.ts';
-import { keysFileOf, LOGIN_NODE } from '../agent/cluster/accounts/userdb.ts';
+import { keysFileOf, LOGIN_NODE, SERVICE } from '../agent/cluster/accounts/userdb.ts';
 import { serfFiles } from '../agent/cluster/gossip/config.ts';
 import { IMAGE_IDS_MARK } from '../agent/node/installer/fresh-ids.ts';
 import { KEPT_NETWORK_CONFIG } from '../agent/node/seed/names.ts';
@@ -53,7 +56,10 @@ const SHARED: readonly (readonly [text: string, files: string])[] = [
     'mount-home home-answers home-session account-keys make-home-store keep-homes make-homes freeze-homes',
   ],
   [` ${BACKUP_MARK} `, 'keep-homes check-homes'],
-  [`$1 >= ${ACCOUNT_IDS.first} && $1 <= ${ACCOUNT_IDS.last} `, 'freeze-homes'],
+  [`"service":"${SERVICE}"`, 'is-account'],
+  [`'${SERVICE}'`, 'notebook_helper.py'],
+  [pathsFrom({}).accountSocket, 'clusteros-account.socket clusteros_logins.py'],
+  [`POST ${OWN_ACCOUNT_PATH} `, 'clusteros_logins.py'],
   [`uid < ${ACCOUNT_IDS.first}\n`, path.basename(JOB_LOGINS)],
   [`uid > ${ACCOUNT_IDS.last}\n`, path.basename(JOB_LOGINS)],
   [`/etc/userdb/${LOGIN_NODE}\n`, path.basename(JOB_LOGINS)],

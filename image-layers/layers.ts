@@ -21,6 +21,7 @@ import { mpi } from './mpi/layer.ts';
 import { network } from './network/layer.ts';
 import { nodeMetrics } from './node-metrics/layer.ts';
 import { nvidia } from './nvidia/layer.ts';
+import { ownAccount } from './own-account/layer.ts';
 import { quotaModule } from './quotas/layer.ts';
 import { roles } from './roles/layer.ts';
 import { slurm } from './slurm/layer.ts';
@@ -53,6 +54,7 @@ const LAYERS = [
   { layer: hardware, targets: METAL },
   { layer: accounts },
   { layer: accountTables, imageOnly: true },
+  { layer: ownAccount, imageOnly: true },
   { layer: mesh },
   { layer: consensus },
   { layer: agent },

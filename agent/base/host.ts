@@ -31,6 +31,7 @@ export * as memory from './host/memory.ts';
 export * as multicastDns from './host/multicast-dns.ts';
 export * as network from './host/network.ts';
 export * as peerTls from './host/peer-tls.ts';
+export { peerUser } from './host/peer-user.ts';
 export * as processes from './host/processes.ts';
 export * as programs from './host/programs.ts';
 export * as serviceSocket from './host/service-socket.ts';

@@ -5,9 +5,10 @@ import { clock, processes } from '../base/host.ts';
 import type { Log } from '../base/log.ts';
 import type { Environment, Paths } from '../base/paths.ts';
 import type { ServiceManager } from '../base/systemd.ts';
+import { createConfirmations } from '../cluster/accounts/confirmations.ts';
 import { createAccounts } from '../cluster/accounts/controller.ts';
 import { createFirstAccounts } from '../cluster/accounts/first-accounts.ts';
-import { createLogout } from '../cluster/accounts/logout.ts';
+import { createChangeLimit } from '../cluster/accounts/own-account.ts';
 import { SESSIONS } from '../cluster/accounts/sessions.ts';
 import { loadJoins } from '../cluster/admission/joins.ts';
 import { clusterKeyController } from '../cluster/cluster-key/controller.ts';
@@ -263,7 +264,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     now: clock.wallClock,
     drain: () => every.drain(stop),
     forceLeave: gossip.evict,
-    logout: createLogout({ channel: discovery.channel, get: store.get, isOpen: accounts.isOpen }),
+    confirmations: createConfirmations({ channel: discovery.channel, get: store.get, here: accounts }),
+    mayChangeOwn: createChangeLimit(clock.monotonicMs),
   };
   const operations = [...CORE_OPERATIONS.map((operation) => routeOf(operation, core)), ...services.routes];
   const giveUp = (reason: string) => {

@@ -95,9 +95,8 @@ test('an account that is created over SSH runs its first jobs on three nodes', a
         const output = await client.must([...login, line], { timeoutMs: LIMIT_MS });
         if (line.startsWith('srun '))
           assert.deepEqual(output.trim().split('\n').sort(), ['node1', 'node2', 'node3']);
-        // A person needs longer to type the next command than the account needs to reach all nodes.
         for (const machine of line.includes(' user add ') ? cluster.machines : [])
-          await eventuallyHolds('anna exists', async () => void (await machine.must(['id', 'anna'])), SOON);
+          await machine.must(['id', 'anna']);
         printed += output;
       }
     }

@@ -72,6 +72,27 @@ describe('a course with notebooks', { skip }, () => {
     await page.close();
   });
 
+  test('a password that is set in the hub ends the logins of other browsers', async () => {
+    await user(anyNode(), 'add', 'first.last', '--uid', '3417');
+    const visit = async () => browser.visit(await user(anyNode(), 'login-link', 'first.last'));
+    const pages = [];
+    for (let count = 0; count < 2; count += 1) {
+      pages.push(await visit());
+      assert.ok(await signIn(pages[count]));
+    }
+    const [left, page] = pages;
+    await page.getByRole('link', { name: 'Password' }).click();
+    for (const label of ['New password', 'Repeat it']) await page.getByLabel(label).fill(PASSWORD);
+    await page.getByRole('button', { name: 'Change password' }).click();
+    await page.getByRole('link', { name: 'Log in again' }).waitFor();
+    const isOut = async () => (await left.goto('/hub/home')).url().includes('/hub/login');
+    await eventually('the other browser is logged out', isOut, SOON);
+    await page.getByRole('link', { name: 'Log in again' }).click();
+    assert.ok(await signIn(page, 'First.Last', PASSWORD));
+    assert.ok(await isOut());
+    for (const one of pages) await one.close();
+  });
+
   test('SSH reaches login nodes, and other nodes only as a part of a job', async () => {
     const [from, to] = [room.cluster.machine('node1'), room.cluster.machine('node2')];
     // Containers start none. After a few refusals it would drop every connection from that node for a while.
@@ -146,6 +167,10 @@ describe('a course with notebooks', { skip }, () => {
 
       await runCell(page, 'print(x.sum())');
       await picture(page, 'notebook');
+      assert.match(await runCell(page, '!pip --version'), /^pip .*\/environments\/science\//);
+      const job = `sbatch -Q --wait -w${node} -ojob.out --wrap 'srun env'; grep -cE '^SLURM_STEP_ID=|API_TOKEN' job.out`;
+      assert.equal(await runCell(page, `!${job}`), '1');
+      assert.equal(await runCell(page, "!grep -c '^.E ' ~/.jupyter-notebook.log"), '0');
 
       const roles = ['slurm-controller', 'jupyterhub', 'lan-address'];
       const { printed, seconds } = await runAfterLosing(roles, room, {

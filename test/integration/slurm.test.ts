@@ -36,6 +36,16 @@ const NUMBERS_OF_ONE = 5_000;
 /** SLURM saves what runs at most this late, so that a job which began later begins again. */
 const SAVED_MS = 8_000;
 
+/** Two tasks, on the port of PyTorch. */
+const MEET = `import socket, time
+if socket.gethostname() == 'node1':
+    socket.create_server(('', 29500)).accept()
+    print('met')
+else:
+    while socket.socket().connect_ex(('node1', 29500)) == 111:
+        time.sleep(0.1)
+`;
+
 describe('SLURM on unconfigured machines', () => {
   let cluster: DockerCluster;
   let end: (() => Promise<void>) | undefined;
@@ -62,6 +72,24 @@ describe('SLURM on unconfigured machines', () => {
       assert.notEqual(refused.code, 0);
       assert.match(refused.stderr, /oom|killed/i);
       await other;
+    }));
+
+  test('an account with a chosen id changes its own password, and its tasks meet on any port', (t) =>
+    told(t, cluster, async () => {
+      const [first, second, third] = nodes();
+      const add = 'node-agent user add first.last --uid 3417 --gid 100 --password';
+      await first.must(add.split(' '), { ...here, input: 'first choice\n' });
+      const typed = (line, input = '') =>
+        second.exec(['su', '-', 'first.last', '-c', line], { ...here, input });
+      const hash = () => third.must(['getent', 'shadow', 'first.last']);
+      const before = await hash();
+      assert.match((await typed('passwd', 'wrong\nsecond choice\n')).stderr, /current password is wrong/);
+      assert.equal((await typed('passwd', 'first choice\nsecond choice\n')).code, 0);
+      assert.notEqual(await hash(), before);
+      assert.equal((await typed('chsh -s /bin/sh')).code, 0);
+      assert.match(await third.must(['getent', 'passwd', '3417']), /^first\.last:x:3417:100:.*:\/bin\/sh$/m);
+      const met = await typed('srun -D/tmp -wnode1,node3 timeout 60 python3 -', MEET);
+      assert.equal(met.stdout, 'met\n', met.stderr);
     }));
 
   test('moving the controller loses nothing, and running jobs continue', (t) =>

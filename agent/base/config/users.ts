@@ -2,7 +2,9 @@ import * as z from 'zod';
 import { NO_LOGIN_BY_CERTIFICATE, readPublicKey } from '../../../settings/ssh-keys.ts';
 
 /** Of accounts and groups: what useradd(8) and systemd accept. It becomes the name of a file. */
-export const ACCOUNT_NAME = /^[a-z][a-z0-9_-]{0,30}$/;
+export const ACCOUNT_NAME = /^[a-z](?:[a-z0-9._-]{0,29}[a-z0-9_-])?$/;
+export const NAME_RULE =
+  'a lower-case letter, then lower-case letters, digits, ., - and _; at most 31 characters, and no . at the end';
 
 /** Users that only some images have: one node must not have a person where another has a program. */
 const OF_PROGRAMS = /^(clusteros|systemd)\b|^(munge|mysql|prometheus|slurm|statd)$/;
@@ -25,10 +27,7 @@ export const publicKey = z.string().superRefine((line, context) => {
 
 const name = z
   .string()
-  .regex(
-    ACCOUNT_NAME,
-    'expected a lower-case letter, then lower-case letters, digits, - and _; at most 31 characters',
-  )
+  .regex(ACCOUNT_NAME, `expected ${NAME_RULE}`)
   .refine((text) => !isProgramName(text), 'expected another name: this one belongs to a system account');
 
 const user = z.strictObject({

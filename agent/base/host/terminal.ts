@@ -19,19 +19,28 @@ export async function askLine(question: string): Promise<string> {
   }
 }
 
-/** A line that nobody else may read: not shown at the terminal. Without one, the first line of standard input. */
-export async function askSecret(question: string): Promise<string> {
+/** Lines that nobody else may read: not shown at the terminal. Without one, the first lines of standard input. */
+export async function askSecrets(questions: readonly string[]): Promise<string[]> {
   const interactive = isInteractive();
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const reader = createInterface({ input: process.stdin, output: silent, terminal: interactive });
-  if (interactive) process.stderr.write(question);
+  const reader = createInterface({
+    input: process.stdin,
+    output: silent,
+    terminal: interactive,
+    historySize: 0,
+  });
+  const lines = reader[Symbol.asyncIterator]();
+  const answers: string[] = [];
   try {
-    return await new Promise<string>((resolve) => {
-      reader.once('line', resolve);
-      reader.once('close', () => resolve(''));
-    });
+    for (const question of questions) {
+      if (interactive) process.stderr.write(question);
+      const { value, done } = await lines.next();
+      if (interactive) process.stderr.write('\n');
+      if (done) break;
+      answers.push(value);
+    }
+    return questions.map((_, at) => answers[at] ?? '');
   } finally {
     reader.close();
-    if (interactive) process.stderr.write('\n');
   }
 }

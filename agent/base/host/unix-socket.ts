@@ -1,3 +1,4 @@
+import { access, constants } from 'node:fs/promises';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import * as net from 'node:net';
 import { loadHttp } from './http-modules.ts';
@@ -53,6 +54,26 @@ export async function listen(socket: string, handler: Handler): Promise<Listener
     server.listen(socket, resolve);
   });
   return { close: () => closeAll(server) };
+}
+
+/** Like {@link listen}, for one connection that systemd has accepted. Settles when it has ended. */
+export function serveAccepted(fd: number, handler: Handler): Promise<void> {
+  const connection = new net.Socket({ fd, readable: true, writable: true });
+  const late = setTimeout(() => connection.destroy(), REQUEST_MS);
+  const server = loadHttp().createServer((request, response) =>
+    receive(request, response, (whole) => {
+      clearTimeout(late);
+      return handler(whole);
+    }),
+  );
+  server.maxRequestsPerSocket = 1;
+  server.emit('connection', connection);
+  return new Promise((resolve) =>
+    connection.once('close', () => {
+      clearTimeout(late);
+      resolve();
+    }),
+  );
 }
 
 function closeAll(server: Server): Promise<void> {
@@ -140,6 +161,14 @@ function drained(response: ServerResponse, gone: AbortSignal): Promise<void> {
     response.on('drain', end);
     gone.addEventListener('abort', end);
   });
+}
+
+/** False only when the socket exists, and this user lacks the permission. */
+export function mayConnect(socket: string): Promise<boolean> {
+  return access(socket, constants.W_OK).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => error.code !== 'EACCES',
+  );
 }
 
 /** Does anything accept connections there? A socket file whose process is dead refuses. */

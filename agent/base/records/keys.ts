@@ -39,4 +39,8 @@ export const KEYS = {
   group: (name: string) => `${PREFIX}groups/${name}`,
   /** The id that the next account or group gets: no id is given twice. */
   nextAccountId: `${PREFIX}ids/accounts`,
+  /** An operator chose this id, so no account or group gets it automatically. */
+  chosenId: (id: number) => `${PREFIX}ids/chosen/${id}`,
+  /** Written with each change of an account or a group. */
+  accountsChanged: `${PREFIX}ids/changed`,
 } as const;

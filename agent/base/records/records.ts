@@ -102,7 +102,18 @@ export const accountName = z.string().regex(ACCOUNT_NAME);
 
 /** Above the accounts of single nodes, below what systemd gives to services; see `userdbctl user`. */
 export const ACCOUNT_IDS = { first: 20_000, last: 59_999 } as const;
-const accountId = z.int().min(ACCOUNT_IDS.first).max(ACCOUNT_IDS.last);
+/** What an operator may choose. The others belong to the system (https://systemd.io/UIDS-GIDS), or overflow in programs. */
+export const CHOSEN_IDS = [
+  { first: 1_000, last: ACCOUNT_IDS.last },
+  { first: 65_536, last: 2 ** 31 - 1 },
+] as const;
+export const accountId = z
+  .int()
+  .refine((id) => CHOSEN_IDS.some(({ first, last }) => id >= first && id <= last));
+/** The group `users` of every Debian and Ubuntu, and of many file servers. It gives no rights. */
+export const USERS_GROUP_ID = 100;
+export const primaryGroupId = accountId.or(z.literal(USERS_GROUP_ID));
+export const loginShell = z.string().regex(/^(?:\/[\w.+-]{1,60}){1,8}$/);
 export const nextAccountId = z
   .int()
   .min(ACCOUNT_IDS.first)
@@ -113,15 +124,19 @@ export const sshKey = z.string().regex(/^[^\p{Cc}]{1,8000}$/u);
 export const yescryptHash = z.string().regex(YESCRYPT);
 
 export const accountRecord = z.object({
-  /** Of the account, and of the group that it has for itself. */
   id: accountId,
+  /** Of its primary group; the same as `id` when absent. */
+  gid: primaryGroupId.optional(),
+  shell: loginShell.optional(),
+  /** How often its logins to the notebooks were ended. */
+  logouts: z.int().optional(),
   keys: z.array(sshKey),
   password: yescryptHash.optional(),
   /** For one login to the notebooks: SHA-256 of its secret, and its end in seconds since 1970. */
   link: z.object({ digest: z.string().regex(/^[0-9a-f]{64}$/), until: z.int() }).optional(),
   disabled: z.boolean().optional(),
-  /** Ids. One of a group that was removed means nothing: no other group gets it. */
-  groups: z.array(z.int().min(1).max(ACCOUNT_IDS.last)),
+  /** Ids. One of a group that was removed means nothing, and goes before another group gets it. */
+  groups: z.array(z.int().min(1)),
 });
 
 export const groupRecord = z.object({ id: accountId });

@@ -105,3 +105,25 @@ test('an account gives neither keys nor groups to a user of that name whom an op
   assert.deepEqual(readdirSync(userdb).sort(), ['anna.user', GROUP_TABLE]);
   assert.doesNotMatch(readFileSync(path.join(userdb, GROUP_TABLE), 'utf8'), /anna/);
 });
+
+test('the sessions of a removed account with a chosen id end, but not those of a later local user', async (t) => {
+  const { put, paths } = makeSandbox(t);
+  put('state/identity.json', '{}');
+  const running = new Set([3417, 3418]);
+  const sessions = { list: async () => [...running], end: async (id) => void running.delete(id) };
+  const start = () => createAccounts({ ...paths, systemAccounts: [] }, sessions);
+  const pass = ({ controller }, users, revision) => {
+    const known = { accounts: { ...ACCOUNTS, users, revision }, settings: { settings: DEFAULT_SETTINGS } };
+    return controller.reconcile({ get: () => known, nudge: () => {} }, AbortSignal.timeout(30_000));
+  };
+  const first = start();
+  await pass(first, [{ name: 'anna', id: 3417, keys: [], groups: [] }], '9');
+  assert.deepEqual(['8', '9', '10'].map(first.hasWritten), [true, true, false]);
+  assert.ok(readdirSync(paths.userdb).includes('3417.user'));
+  await pass(start(), [], '10');
+  assert.deepEqual([...running], [3418]);
+  assert.deepEqual(readdirSync(paths.userdb), [GROUP_TABLE]);
+  running.add(3417);
+  await pass(start(), [], '10');
+  assert.ok(running.has(3417));
+});

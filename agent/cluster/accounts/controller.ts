@@ -7,7 +7,8 @@ import type { Controller, FoundCondition, Outcome } from '../engine/controller.t
 import { selfIn } from '../engine/self.ts';
 import type { Accounts } from '../registry/registry.ts';
 import { hasSharedHomes, homeConditions } from './homes.ts';
-import { enabledIds, keepAccounts } from './kept-accounts.ts';
+import { wasGiven } from './ids.ts';
+import { enabledIds, keepAccounts, keptEnabled } from './kept-accounts.ts';
 import { readsUserTable, systemNames } from './names.ts';
 import { rootGroupsIn } from './rights.ts';
 import type { Sessions } from './sessions.ts';
@@ -19,6 +20,8 @@ interface AccountsPart {
   readonly controller: Controller;
   /** Whether the account can log in here, or has a process. */
   readonly isOpen: (id: number) => Promise<boolean>;
+  /** Whether the system of this node knows the accounts as of etcd's revision. */
+  readonly hasWritten: (revision: string) => boolean;
 }
 
 /** For repairs of what was changed by hand. */
@@ -36,6 +39,8 @@ const LIMIT = 4 * 1024 * 1024;
 export function createAccounts(paths: AccountPaths, sessions: Sessions): AccountsPart {
   let lookMs = 0;
   let system: ReadonlySet<string> = new Set();
+  /** Ids that the cluster did not give, of accounts that were enabled here: only while they have processes. */
+  let former: readonly number[] = [];
   const running = async () => (await sessions.list()).filter((id) => !system.has(String(id)));
   let applied:
     | {
@@ -52,6 +57,8 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
       await files.needFolder(paths.userdb, 0o755);
       await files.removeLeftovers(paths.userdb);
     }
+    const before = applied === undefined ? await keptEnabled(paths.state) : enabledIds(applied.accounts);
+    former = [...new Set([...former, ...before])].filter((id) => !wasGiven(id, accounts.nextId));
     if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
     system = new Set([...(await systemNames(paths.systemAccounts)), ...namesOfOthers(found)]);
@@ -92,8 +99,12 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
         if (isNew) await apply(accounts, isShared, isLogin);
         if (isNew || clock.monotonicMs() >= lookMs) {
           const enabled = new Set(enabledIds(accounts));
-          // Beyond the ids that were given, a user may be one of this node alone.
-          const closed = (await running()).filter((id) => id < accounts.nextId && !enabled.has(id));
+          // Any other user may be one of this node alone.
+          const ours = new Set([...former, ...accounts.users.map(({ id }) => id)]);
+          const isClosed = (id: number) =>
+            !enabled.has(id) && (ours.has(id) || wasGiven(id, accounts.nextId));
+          const closed = (await running()).filter(isClosed);
+          if (!isNew) former = former.filter((id) => closed.includes(id));
           await Promise.all(closed.map(sessions.end));
           lookMs = clock.monotonicMs() + (isNew || closed.length > 0 ? SOON_MS : LOOK_MS);
         }
@@ -101,6 +112,7 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
         return { outputs: { userdb: 'written' }, conditions, againMs: lookMs - clock.monotonicMs() };
       },
     },
+    hasWritten: (revision) => BigInt(applied?.accounts.revision ?? 0) >= BigInt(revision),
     async isOpen(id) {
       if (applied === undefined || enabledIds(applied.accounts).includes(id)) return true;
       return (await running()).includes(id);

@@ -38,7 +38,8 @@ function station(t: TestContext) {
     ...{ etcd, systemAccounts },
     isShared: () => false,
     loginPage: () => 'https://lab.local/hub/login',
-    logout: async () => [],
+    shells: async () => [],
+    confirmations: { loggedOut: async () => [], written: async () => [], outdated: async () => [] },
     changeJobsOf: async () => 0,
   });
   const users = async () => viewOf((await registry()).accounts ?? { users: [], groups: [] }, false).users;

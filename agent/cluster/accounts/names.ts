@@ -1,5 +1,5 @@
 import * as path from 'node:path';
-import { isProgramName } from '../../base/config/users.ts';
+import { isProgramName, NAME_RULE } from '../../base/config/users.ts';
 import { AgentError } from '../../base/errors.ts';
 import { files } from '../../base/host.ts';
 import { accountName } from '../../base/records/records.ts';
@@ -25,6 +25,12 @@ export async function readsUserTable(file: string): Promise<boolean> {
   );
 }
 
+/** The login shells of this node. @param etc the folder of shells(5) */
+export async function shellsIn(etc: string): Promise<readonly string[]> {
+  const text = (await files.readLinked(path.join(etc, 'shells'), LIMIT))?.bytes.toString('latin1') ?? '';
+  return text.match(/^\/\S+$/gm) ?? [];
+}
+
 /** @throws AgentError `account.name`, `account.reserved` */
 export function requireNewName(name: string, system: ReadonlySet<string>): void {
   if (!accountName.safeParse(name).success) {
@@ -32,7 +38,7 @@ export function requireNewName(name: string, system: ReadonlySet<string>): void 
       code: 'account.name',
       exit: 'usage',
       message: `invalid name: ${JSON.stringify(name.slice(0, 80))}`,
-      fix: 'use a lower-case letter, then lower-case letters, digits, - and _; at most 31 characters',
+      fix: `use ${NAME_RULE}`,
     });
   }
   if (system.has(name) || isProgramName(name)) throw reserved(name);

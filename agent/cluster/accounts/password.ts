@@ -4,29 +4,44 @@ import { programs } from '../../base/host.ts';
 import { yescryptHash } from '../../base/records/records.ts';
 
 /** crypt(3) reads no more. */
-const LONGEST = 511;
+export const LONGEST = 511;
+/** Characters, as NIST SP 800-63B has it. */
+const SHORTEST = 8;
 const DIGITS = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
-/**
- * The yescrypt hash of a password, as crypt(5) has it and `passwd` makes it. By Perl, which every Debian has; the
- * password is its input, and never an argument.
- *
- * @throws AgentError `account.password`
- */
+/** The yescrypt hash of a new password, as crypt(5) has it and `passwd` makes it. @throws AgentError `account.password` */
 export async function hashPassword(password: string): Promise<string> {
-  const length = Buffer.byteLength(password);
-  if (length === 0 || length > LONGEST || password.includes('\0')) {
+  const fault = faultOf(password);
+  if (fault !== undefined) {
     throw new AgentError({
       code: 'account.password',
       exit: 'usage',
-      message: length === 0 ? 'no password given' : `expected a password of at most ${LONGEST} bytes`,
-      fix: 'type it, or pass it on standard input',
+      message: fault,
+      fix: password === '' ? 'type it, or pass it on standard input' : 'choose another password',
     });
   }
-  const argv = ['/usr/bin/perl', '-e', 'print crypt(<STDIN>, $ARGV[0])', `$y$j9T$${salt()}$`] as const;
+  return hashWith(`$y$j9T$${salt()}$`, password);
+}
+
+/** What makes a password into this hash: its method and its salt. */
+export function saltOf(hash: string): string {
+  return hash.slice(0, hash.lastIndexOf('$') + 1);
+}
+
+/** By Perl, which every Debian has; the password is its input, and never an argument. */
+export async function hashWith(setting: string, password: string): Promise<string> {
+  const argv = ['/usr/bin/perl', '-e', 'print crypt(<STDIN>, $ARGV[0])', setting] as const;
   const hash = await programs.runOk(argv, { input: password });
   if (yescryptHash.safeParse(hash).success) return hash;
   throw new Error('crypt(3) on this system does not support yescrypt');
+}
+
+function faultOf(password: string): string | undefined {
+  if (password === '') return 'no password given';
+  if ([...password].length < SHORTEST)
+    return `the password is too short: expected at least ${SHORTEST} characters`;
+  if (Buffer.byteLength(password) > LONGEST) return `expected a password of at most ${LONGEST} bytes`;
+  return /[\0\r\n]/.test(password) ? 'the password contains a line break or a null character' : undefined;
 }
 
 /** 16 bytes in the digits of crypt(5): the last digit has two bits. */

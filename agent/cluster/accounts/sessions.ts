@@ -1,10 +1,10 @@
 import type { UserProcess } from '../../base/host/user-processes.ts';
 import { children, clock, userProcesses } from '../../base/host.ts';
-import { ACCOUNT_IDS } from '../../base/records/records.ts';
+import { accountId } from '../../base/records/records.ts';
 
 /** What runs here in the name of accounts of the cluster: logins, jobs, and what they left behind. */
 export interface Sessions {
-  /** Ids of accounts that have a process. */
+  /** Ids that have a process, and that an account can have. */
   readonly list: () => Promise<readonly number[]>;
   /** Ends all processes of an account: sessions, which could start jobs, then jobs, then notebooks. */
   readonly end: (id: number) => Promise<void>;
@@ -21,7 +21,7 @@ const LOOK_MS = 250;
 export const SESSIONS: Sessions = {
   async list() {
     const users = new Set((await userProcesses()).map(({ user }) => user));
-    return [...users].filter((id) => id >= ACCOUNT_IDS.first && id <= ACCOUNT_IDS.last);
+    return [...users].filter((id) => accountId.safeParse(id).success);
   },
   async end(id) {
     for (const turn of Object.values(TURNS)) {

@@ -11,63 +11,80 @@ import {
 } from '../../base/records/records.ts';
 import { changeValue } from '../etcd/change.ts';
 import type { EtcdClient, Txn } from '../etcd/types.ts';
+import { readRegistry } from '../registry/read.ts';
+import type { Accounts } from '../registry/registry.ts';
+import { type ChosenIds, gidOf, requireFreeForAccount, requireFreeForGroup } from './ids.ts';
 import { unknownAccount } from './names.ts';
 import { SYSTEM_GROUPS } from './system-groups.ts';
 
-type AccountRecord = z.infer<typeof accountRecord>;
+export type AccountRecord = z.infer<typeof accountRecord>;
+export type AccountStore = ReturnType<typeof createAccountStore>;
+type NewAccount = Omit<AccountRecord, 'id' | 'gid'>;
+type Etcd = Pick<EtcdClient, 'range' | 'txn'>;
+type Known = Pick<Accounts, 'users' | 'groups'>;
+
+interface Creation {
+  readonly key: string;
+  readonly name: string;
+  readonly recordOf: (id: number) => object;
+  /** The next free one when absent. */
+  readonly id?: number | undefined;
+  /** Ids that the operator chose. */
+  readonly chosen?: readonly number[];
+  /** @throws when it conflicts with what there is */
+  readonly check?: (known: Known) => void;
+  /** What the same transaction requires and writes. */
+  readonly more?: Txn;
+}
 
 /** Many operators at once, or a script that adds a course: each attempt sees what the others did. */
 const ATTEMPTS = 30;
 
 /** The accounts and groups in etcd. Everything here @throws AgentError `account.`; EtcdError without a quorum */
-export function createAccountStore(etcd: Pick<EtcdClient, 'range' | 'txn'>) {
-  const read = async (key: string) => (await etcd.range(key)).kvs[0];
+export function createAccountStore(etcd: Etcd) {
+  const read = (key: string) => readKey(etcd, key);
+  const marked = marking(etcd);
+  const create = (creation: Creation) => claim(marked, creation);
 
-  /**
-   * Claims a name for an account or a group, and the next id.
-   *
-   * @param more what the same transaction requires and writes
-   * @returns the id
-   */
-  const create = async (
-    key: string,
-    name: string,
-    recordOf: (id: number) => object,
-    more: Txn = { compare: [], success: [] },
-  ): Promise<number> => {
-    const keys = [KEYS.account(name), KEYS.group(name)];
-    for (let tried = 0; tried < ATTEMPTS; tried += 1) {
-      if ((await Promise.all(keys.map(read))).some((kv) => kv !== undefined)) throw exists(name);
-      const last = await read(KEYS.nextAccountId);
-      const id = last === undefined ? ACCOUNT_IDS.first : parseValue(nextAccountId, last.value);
-      if (id === undefined || id > ACCOUNT_IDS.last) throw noIds(last?.value);
-      const { succeeded } = await etcd.txn({
-        compare: [
-          ...more.compare,
-          ...keys.map((taken) => ({ key: taken, target: 'create', value: '0' }) as const),
-          { key: KEYS.nextAccountId, target: 'mod', value: last?.modRevision ?? '0' },
-        ],
-        success: [
-          { kind: 'put', key, value: valueFor(name, recordOf(id)) },
-          { kind: 'put', key: KEYS.nextAccountId, value: String(id + 1) },
-          ...more.success,
-        ],
-      });
-      if (succeeded) return id;
-    }
-    throw busy(name);
+  /** @param change what it returns is written; it may be called again */
+  const edit = async (name: string, change: (record: AccountRecord) => AccountRecord): Promise<void> => {
+    const next = (value: string | undefined) => {
+      const record = value === undefined ? undefined : parseValue(accountRecord, value);
+      if (record === undefined) throw unknownAccount(name);
+      return valueFor(name, change(record));
+    };
+    if (!(await changeValue(marked, KEYS.account(name), next, ATTEMPTS))) throw busy(name);
+  };
+
+  const remove = async (key: string): Promise<void> => {
+    await marked.txn({ compare: [], success: [{ kind: 'delete', key }] });
   };
 
   return {
-    add: (name: string, account: Omit<AccountRecord, 'id'>) =>
-      create(KEYS.account(name), name, (id) => ({ id, ...account })),
+    edit,
+    remove: (name: string) => remove(KEYS.account(name)),
+    removeGroup: (name: string) => remove(KEYS.group(name)),
+
+    withPrimaryGroup: async (gid: number) =>
+      (await knownIn(etcd)).users.filter((user) => gidOf(user) === gid).map(({ name }) => name),
+
+    /** Of the last change. */
+    revision: async () => (await read(KEYS.accountsChanged))?.modRevision ?? '0',
+
+    add: (name: string, account: NewAccount, { uid, gid }: ChosenIds = {}) =>
+      create({
+        ...{ key: KEYS.account(name), name, id: uid },
+        recordOf: (id) => ({ id, ...(gid === undefined || gid === id ? {} : { gid }), ...account }),
+        chosen: [uid, gid].filter((id) => id !== undefined),
+        ...(uid === undefined ? {} : { check: (known) => requireFreeForAccount({ uid, gid }, known) }),
+      }),
 
     /**
      * An account of the settings, unless there ever was one of this name: a key that nobody removes says so.
      *
      * @returns its id if it was created
      */
-    async addOnce(name: string, account: Omit<AccountRecord, 'id'>): Promise<number | undefined> {
+    async addOnce(name: string, account: NewAccount): Promise<number | undefined> {
       const key = KEYS.firstAccount(name);
       if ((await read(key)) !== undefined) return undefined;
       const once: Txn = {
@@ -75,7 +92,8 @@ export function createAccountStore(etcd: Pick<EtcdClient, 'range' | 'txn'>) {
         success: [{ kind: 'put', key, value: '{}' }],
       };
       try {
-        return await create(KEYS.account(name), name, (id) => ({ id, ...account }), once);
+        const recordOf = (id: number) => ({ id, ...account });
+        return await create({ key: KEYS.account(name), name, recordOf, more: once });
       } catch (error) {
         expected(error, 'account.exists');
         await etcd.txn(once);
@@ -83,7 +101,17 @@ export function createAccountStore(etcd: Pick<EtcdClient, 'range' | 'txn'>) {
       }
     },
 
-    addGroup: (name: string) => create(KEYS.group(name), name, (id) => ({ id })),
+    async addGroup(name: string, gid?: number): Promise<number> {
+      const creation: Creation = { key: KEYS.group(name), name, recordOf: (id) => ({ id }) };
+      if (gid === undefined) return create(creation);
+      const check = (known: Known) => requireFreeForGroup(gid, known);
+      const known = await knownIn(etcd);
+      check(known);
+      // They were members of a removed group with this id.
+      for (const user of known.users.filter(({ groups }) => groups.includes(gid)))
+        await edit(user.name, (record) => ({ ...record, groups: record.groups.filter((id) => id !== gid) }));
+      return create({ ...creation, id: gid, chosen: [gid], check });
+    },
 
     async find(name: string): Promise<AccountRecord> {
       const found = await read(KEYS.account(name));
@@ -98,25 +126,64 @@ export function createAccountStore(etcd: Pick<EtcdClient, 'range' | 'txn'>) {
       const found = await read(KEYS.group(name));
       return found && parseValue(groupRecord, found.value)?.id;
     },
-
-    /** @param change what it returns is written; it may be called again */
-    async edit(name: string, change: (record: AccountRecord) => AccountRecord): Promise<void> {
-      const next = (value: string | undefined) => {
-        const record = value === undefined ? undefined : parseValue(accountRecord, value);
-        if (record === undefined) throw unknownAccount(name);
-        return valueFor(name, change(record));
-      };
-      if (!(await changeValue(etcd, KEYS.account(name), next, ATTEMPTS))) throw busy(name);
-    },
-
-    async remove(name: string): Promise<void> {
-      await etcd.txn({ compare: [], success: [{ kind: 'delete', key: KEYS.account(name) }] });
-    },
-
-    async removeGroup(name: string): Promise<void> {
-      await etcd.txn({ compare: [], success: [{ kind: 'delete', key: KEYS.group(name) }] });
-    },
   };
+}
+
+async function readKey(etcd: Etcd, key: string) {
+  return (await etcd.range(key)).kvs[0];
+}
+
+async function knownIn(etcd: Etcd): Promise<Known> {
+  return (await readRegistry(etcd)).accounts ?? { users: [], groups: [] };
+}
+
+/** Each transaction also writes the key by whose revision a node tells that it has the change, even a removal. */
+function marking(etcd: Etcd): Etcd {
+  const mark = { kind: 'put', key: KEYS.accountsChanged, value: '' } as const;
+  return {
+    range: (...asked) => etcd.range(...asked),
+    txn: (txn, ...more) => etcd.txn({ ...txn, success: [...txn.success, mark] }, ...more),
+  };
+}
+
+/** Claims a name for an account or a group, and its id. @returns the id */
+async function claim(etcd: Etcd, creation: Creation): Promise<number> {
+  const { key, name, recordOf, chosen = [], id: wanted, check, more } = creation;
+  const keys = [KEYS.account(name), KEYS.group(name)];
+  for (let tried = 0; tried < ATTEMPTS; tried += 1) {
+    if ((await Promise.all(keys.map((taken) => readKey(etcd, taken)))).some((kv) => kv !== undefined))
+      throw exists(name);
+    // Every creation writes this key, so what is read after it holds until the transaction.
+    const last = await readKey(etcd, KEYS.nextAccountId);
+    if (check !== undefined) check(await knownIn(etcd));
+    const free = await firstFreeId(etcd, last?.value);
+    if (wanted === undefined && free > ACCOUNT_IDS.last) throw noIds(last?.value);
+    const id = wanted ?? free;
+    const { succeeded } = await etcd.txn({
+      compare: [
+        ...(more?.compare ?? []),
+        ...keys.map((taken) => ({ key: taken, target: 'create', value: '0' }) as const),
+        { key: KEYS.nextAccountId, target: 'mod', value: last?.modRevision ?? '0' },
+      ],
+      success: [
+        { kind: 'put', key, value: valueFor(name, recordOf(id)) },
+        { kind: 'put', key: KEYS.nextAccountId, value: String(wanted === undefined ? free + 1 : free) },
+        ...[...new Set(chosen)]
+          .filter((one) => one >= free && one <= ACCOUNT_IDS.last)
+          .map((one) => ({ kind: 'put', key: KEYS.chosenId(one), value: '' }) as const),
+        ...(more?.success ?? []),
+      ],
+    });
+    if (succeeded) return id;
+  }
+  throw busy(name);
+}
+
+async function firstFreeId(etcd: Etcd, last: string | undefined): Promise<number> {
+  let id = last === undefined ? ACCOUNT_IDS.first : parseValue(nextAccountId, last);
+  if (id === undefined) throw noIds(last);
+  while ((await readKey(etcd, KEYS.chosenId(id))) !== undefined) id += 1;
+  return id;
 }
 
 function valueFor(name: string, record: object): string {

@@ -161,3 +161,31 @@ test('a thousand accounts take little processor time', async (t) => {
   // Less than one on an idle machine.
   assert.ok(user + system < 5_000_000, `${user + system} us`);
 });
+
+test('a primary group has the name of its group, or else of its first account', () => {
+  const users = Object.entries({ anna: 100, ben: 3000, cleo: 4000, dan: 4000, eva: 1000 }).map(
+    ([name, gid], at) => ({
+      ...{ name, id: 3417 + at, gid, keys: [], groups: [] },
+    }),
+  );
+  const accounts = { nextId: 20_000, users, groups: [{ name: 'lab', id: 3000 }] };
+  const files = recordsOf(accounts, new Set(['100', '1000']), { isShared: false, hasTable: true });
+  const lines = (name) =>
+    files
+      .get(name)
+      .text.split('\n')
+      .slice(1, -1)
+      .map((line) => line.split(':', 4).join(':'));
+  assert.deepEqual(lines('clusteros.user-table'), [
+    'anna:x:3417:100',
+    'ben:x:3418:3000',
+    'cleo:x:3419:4000',
+    'dan:x:3420:4000',
+  ]);
+  assert.deepEqual(lines('clusteros.group-table'), [
+    'cleo:x:4000:',
+    'sudo:x:27:',
+    'k3s-admin:x:877:',
+    'lab:x:3000:',
+  ]);
+});

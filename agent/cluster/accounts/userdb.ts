@@ -4,15 +4,16 @@
  */
 import { SHARED_HOMES } from '../../base/config/home.ts';
 import type { SmallFile } from '../../base/host/small-files.ts';
-import { ACCOUNT_IDS } from '../../base/records/records.ts';
+import { ACCOUNT_IDS, USERS_GROUP_ID } from '../../base/records/records.ts';
 import type { Account, Accounts } from '../registry/registry.ts';
+import { gidOf } from './ids.ts';
 import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
 
 type Records = ReadonlyMap<string, SmallFile>;
 
 /** Marks the records of the agent: operators may put their own into the same folder. */
-const SERVICE = 'org.clusteros.node-agent';
-const SHELL = '/bin/bash';
+export const SERVICE = 'org.clusteros.node-agent';
+export const SHELL = '/bin/bash';
 const [READABLE, SECRET] = [0o644, 0o600];
 
 interface Host {
@@ -29,7 +30,7 @@ export function recordsOf({ users, groups }: Accounts, system: ReadonlySet<strin
   const people = users.filter((it) => !isTaken(it, system));
   const onNode = (group: Group) => withoutRoot(group, people, host);
   const shown = groups.filter((it) => !isTaken(it, system)).map(onNode);
-  const own = people.map(onNode);
+  const own = ownGroups(people, groups).map(onNode);
   const shared = [...SYSTEM_GROUPS, ...shown].map((group) => ({
     ...group,
     members: people.filter((user) => user.groups.includes(group.id)).map(({ name }) => name),
@@ -48,16 +49,27 @@ export function recordsOf({ users, groups }: Accounts, system: ReadonlySet<strin
 
 type Group = Pick<Account, 'name' | 'id'>;
 
+/** A primary group that is no group of the cluster or the system has the name of its first account. */
+function ownGroups(people: readonly Account[], groups: readonly Group[]): Group[] {
+  const named = new Set([USERS_GROUP_ID, ...groups.map(({ id }) => id)]);
+  const first = new Map(people.filter(({ gid }) => gid === undefined).map((user) => [user.id, user]));
+  for (const user of people) if (!first.has(gidOf(user))) first.set(gidOf(user), user);
+  return [...first].filter(([id]) => !named.has(id)).map(([id, { name }]) => ({ name, id }));
+}
+
 /** A group whose name would give root to somebody who is no administrator keeps its id, under a name that no account has. */
 function withoutRoot({ name, id }: Group, people: readonly Account[], { rootGroups = [] }: Host): Group {
   const gains = (user: Account) =>
-    (user.id === id || user.groups.includes(id)) && !user.groups.includes(ADMINS.id);
+    (gidOf(user) === id || user.groups.includes(id)) && !user.groups.includes(ADMINS.id);
   return { name: rootGroups.includes(name) && people.some(gains) ? `clusteros-${name}` : name, id };
 }
 
 /** With the id of a user of the system, an account would own the files of that user. */
-export function isTaken({ name, id }: Pick<Account, 'name' | 'id'>, system: ReadonlySet<string>): boolean {
-  return system.has(name) || system.has(String(id));
+export function isTaken(
+  { name, id, gid = id }: Pick<Account, 'name' | 'id' | 'gid'>,
+  system: ReadonlySet<string>,
+): boolean {
+  return system.has(name) || system.has(String(id)) || (gid !== USERS_GROUP_ID && system.has(String(gid)));
 }
 
 /** On a node with the label `login`, for the layer `job_logins`. */
@@ -99,7 +111,8 @@ function indexOf({ text }: { readonly text: string }): SmallFile {
 
 function userTableOf(people: readonly Account[], { isShared }: Host): SmallFile {
   const lines = people.map(
-    ({ name, id }) => `${name}:x:${id}:${id}:${name}:${homeOf(name, isShared)}:${SHELL}\n`,
+    ({ name, id, gid = id, shell = SHELL }) =>
+      `${name}:x:${id}:${gid}:${name}:${homeOf(name, isShared)}:${shell}\n`,
   );
   return { text: `# ${SERVICE}\n${lines.join('')}`, mode: READABLE };
 }
@@ -111,7 +124,7 @@ function addGroup(files: Map<string, SmallFile>, groupName: string, gid: number)
 
 function addUser(
   files: Map<string, SmallFile>,
-  { name, id, keys, password, link, disabled }: Account,
+  { name, id, gid = id, shell = SHELL, keys, password, link, disabled, logouts }: Account,
   { isShared, hasTable }: Host,
 ): void {
   const secrets = disabled
@@ -121,12 +134,15 @@ function addUser(
         ...(keys.length === 0 ? {} : { sshAuthorizedKeys: keys }),
       };
   const user = {
-    ...{ userName: name, uid: id, gid: id, disposition: 'regular' },
-    ...{ homeDirectory: homeOf(name, isShared), shell: SHELL },
+    ...{ userName: name, uid: id, gid, disposition: 'regular' },
+    ...{ homeDirectory: homeOf(name, isShared), shell },
     ...(disabled ? { locked: true } : {}),
+    // For the hub of the notebooks.
+    ...(logouts === undefined ? {} : { clusterosLogouts: logouts }),
   };
-  files.set(`${name}.user`, record(user));
+  // First: who sees the count of logouts rise must not find the old password.
   files.set(`${name}.user-privileged`, record({ privileged: secrets }, SECRET));
+  files.set(`${name}.user`, record(user));
   // nss-systemd lists the users by these links: beside the table, `getent passwd` would show each one twice.
   for (const kind of hasTable ? [] : ['user', 'user-privileged'])
     files.set(`${id}.${kind}`, { target: `${name}.${kind}` });
@@ -155,7 +171,7 @@ export function planRecords(
   const isOutdated = (name: string) => name === GROUP_INDEX && differs(GROUP_TABLE);
   const written = [...wanted].filter(([name]) => {
     const there = found.get(name);
-    const mayWrite = there === undefined || isOurs(name, there) || isEmpty(there);
+    const mayWrite = there === undefined || isOurs(name, there, found) || isEmpty(there);
     return mayWrite && (differs(name) || isOutdated(name));
   });
   // The name of a membership alone grants it. One in a group of this machine is the operator's.
@@ -166,7 +182,7 @@ export function planRecords(
   };
   const removed = [...found].filter(
     ([name, file]) =>
-      isOutdated(name) || (!wanted.has(name) && (isOurs(name, file) || isLeftEmpty(name, file))),
+      isOutdated(name) || (!wanted.has(name) && (isOurs(name, file, found) || isLeftEmpty(name, file))),
   );
   return { written: new Map(written), removed: removed.map(([name]) => name) };
 }
@@ -174,7 +190,7 @@ export function planRecords(
 /** Names of the users and groups whose records others have put into the folder. */
 export function namesOfOthers(found: Records): readonly string[] {
   return [...found]
-    .filter(([name, file]) => !isOurs(name, file) && !isEmpty(file))
+    .filter(([name, file]) => !isOurs(name, file, found) && !isEmpty(file))
     .flatMap(([name]) => /^(.+)\.(?:user|group)$/.exec(name)?.[1] ?? []);
 }
 
@@ -183,11 +199,14 @@ function isEmpty(file: SmallFile): boolean {
   return 'text' in file && file.text === '';
 }
 
-/** Links are those of ids, and the ids of our range are ours. */
-function isOurs(name: string, file: SmallFile): boolean {
+/** Links are those of ids. The ids of our range are ours, and any other whose record is ours or gone. */
+function isOurs(name: string, file: SmallFile, found: Records): boolean {
   if ('text' in file) return file.text.includes(SERVICE);
   const id = Number(/^\d+/.exec(name)?.[0]);
-  return id >= ACCOUNT_IDS.first && id <= ACCOUNT_IDS.last;
+  if (id >= ACCOUNT_IDS.first && id <= ACCOUNT_IDS.last) return true;
+  if (Number.isNaN(id) || file.target.includes('/')) return false;
+  const target = found.get(file.target);
+  return target === undefined || ('text' in target && (isEmpty(target) || target.text.includes(SERVICE)));
 }
 
 function isSame(a: SmallFile | undefined, b: SmallFile | undefined): boolean {

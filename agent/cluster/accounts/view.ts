@@ -1,14 +1,17 @@
 import * as z from 'zod';
 import type { Account, Accounts } from '../registry/registry.ts';
+import { gidOf } from './ids.ts';
 import { keyView, viewOfKey } from './keys.ts';
 import { ADMINS, SYSTEM_GROUPS } from './system-groups.ts';
-import { homeOf } from './userdb.ts';
+import { homeOf, SHELL } from './userdb.ts';
 
 /** An account without its secrets. */
 const accountView = z.object({
   name: z.string(),
-  /** Of the account, and of its own group. */
   id: z.number(),
+  /** Of its primary group. */
+  gid: z.number(),
+  shell: z.string(),
   /** It may use sudo. */
   admin: z.boolean(),
   disabled: z.boolean(),
@@ -33,10 +36,12 @@ export function viewOf(
   isShared: boolean,
 ): AccountsView {
   const all = [...SYSTEM_GROUPS, ...groups];
-  const groupsOf = (user: Account) => all.filter(({ id }) => user.groups.includes(id));
+  const isIn = (user: Account, id: number) => gidOf(user) === id || user.groups.includes(id);
+  const groupsOf = (user: Account) => all.filter(({ id }) => isIn(user, id));
   return {
     users: users.map((user) => ({
       ...{ name: user.name, id: user.id, home: homeOf(user.name, isShared) },
+      ...{ gid: gidOf(user), shell: user.shell ?? SHELL },
       ...{ admin: user.groups.includes(ADMINS.id), disabled: user.disabled === true },
       groups: groupsOf(user).map(({ name }) => name),
       keys: user.keys.map(viewOfKey),
@@ -44,7 +49,7 @@ export function viewOf(
     })),
     groups: all.map(({ name, id }) => ({
       ...{ name, id },
-      members: users.filter((user) => user.groups.includes(id)).map((user) => user.name),
+      members: users.filter((user) => isIn(user, id)).map((user) => user.name),
     })),
   };
 }

@@ -84,6 +84,7 @@ interface Found {
   readonly groups: AccountGroup[];
   readonly first: string[];
   nextId?: number | undefined;
+  accountsRevision?: string;
   agreed?: Agreement | undefined;
   turn?: string | undefined;
 }
@@ -124,7 +125,8 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
       return matches(accountName, name) && record !== undefined && found.groups.push({ name, ...record }) > 0;
     },
     first: (name) => matches(accountName, name) && found.first.push(name) > 0,
-    ids: (name, { value }) => {
+    ids: (name, { value, modRevision }) => {
+      if (name === 'changed') found.accountsRevision = modRevision;
       if (name === 'accounts') found.nextId = parseValue(nextAccountId, value);
       return name !== 'accounts' || found.nextId !== undefined;
     },
@@ -187,7 +189,7 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
 function sorted(found: Found): Registry {
   const { nodes, addresses, names, labels, evicted, evictedNames, tokens } = found;
   const { holders, moves, roleReports, kept } = found;
-  const { nextId, users, groups, first } = found;
+  const { nextId, accountsRevision: revision, users, groups, first } = found;
   const { agreed, turn, reports } = found;
   return {
     nodes: nodes.sort(by(({ id }) => id)),
@@ -210,6 +212,7 @@ function sorted(found: Found): Registry {
       : {
           accounts: {
             ...{ nextId, users: users.sort(by(nameOf)), groups: groups.sort(by(nameOf)) },
+            ...(revision === undefined ? {} : { revision }),
             ...(first.length === 0 ? {} : { first: first.sort() }),
           },
         }),

@@ -87,8 +87,10 @@ export interface Move {
 
 /** The people of the cluster, by name. */
 export interface Accounts {
-  /** Greater than the id of every account and group that there ever was. */
+  /** Greater than every id that was given automatically. */
   readonly nextId: number;
+  /** etcd's revision of the last change. */
+  readonly revision?: string | undefined;
   readonly users: readonly Account[];
   readonly groups: readonly AccountGroup[];
   /** Names of the settings' accounts that were created once; absent without any. */
@@ -97,8 +99,11 @@ export interface Accounts {
 
 export interface Account {
   readonly name: string;
-  /** Of the account, and of its own group. */
   readonly id: number;
+  /** See `accountRecord`. */
+  readonly gid?: number | undefined;
+  readonly shell?: string | undefined;
+  readonly logouts?: number | undefined;
   /** Lines of authorized_keys. */
   readonly keys: readonly string[];
   /** As crypt(5) has it. */

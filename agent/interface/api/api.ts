@@ -39,7 +39,7 @@ function wrongMethod({ path }: Request, methods: readonly string[]): Answer {
 }
 
 /** An AgentError keeps its code, evidence, fix and exit code over the socket. */
-function failure(error: unknown): Answer {
+export function failure(error: unknown): Answer {
   if (!(error instanceof AgentError)) return { status: 500, body: { error: errorAsJson(error) } };
   const status = error.exit === 'usage' || error.exit === 'refused' ? 400 : 503;
   return { status, body: { error: { ...errorAsJson(error), exit: error.exit } } };

@@ -79,7 +79,7 @@ function get(path: string, run: Route['run']): Route {
   return { method: 'GET', path, run };
 }
 
-function readBody<T>(body: Buffer, schema: z.ZodType<T>): { request: T } | { problem: string } {
+export function readBody<T>(body: Buffer, schema: z.ZodType<T>): { request: T } | { problem: string } {
   let value: unknown;
   try {
     value = body.length === 0 ? {} : JSON.parse(body.toString('utf8'));

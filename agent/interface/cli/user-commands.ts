@@ -16,13 +16,33 @@ export const USER_COMMANDS: CommandSet = {
         ['--ssh-key <file>', 'public keys to log in with, such as id_ed25519.pub'],
         ['--admin', 'allow the account to use sudo'],
         ['--group <names>', 'groups to add it to, separated by commas'],
+        ['--uid <number>', 'its id, if it owns files already (default: the next free one)'],
+        ['--gid <group>', 'id or name of its primary group (default: a group of its own)'],
         ['--password', 'ask for a password, or read it from standard input'],
       ],
       examples: [
         'sudo node-agent user add anna --ssh-key anna.pub',
         'sudo node-agent user add ben --ssh-key ben.pub --admin --group students',
+        'sudo node-agent user add cleo.park --uid 3417 --gid 100',
       ],
       load: async () => (await import('./user.ts')).userAdd,
+    },
+    {
+      name: 'user import',
+      summary: 'create the accounts of a class list, and print their login links as CSV',
+      args: '<file>',
+      options: [
+        ['--group <names>', 'groups to add all of them to, separated by commas'],
+        ['--hours <number>', 'how long the links are valid (default: 168)'],
+        ['--new-links', 'replace the links of accounts that exist, too'],
+        ['--dry-run', 'show what would be done, and do nothing'],
+        YES,
+      ],
+      examples: [
+        'sudo node-agent user import class.csv --dry-run',
+        'sudo node-agent user import class.csv --group students > links.csv',
+      ],
+      load: async () => (await import('./user-import.ts')).userImport,
     },
     {
       name: 'user list',
@@ -63,6 +83,20 @@ export const USER_COMMANDS: CommandSet = {
       load: async () => (await import('./user.ts')).userPasswd,
     },
     {
+      name: 'user shell',
+      summary: 'set the login shell of an account',
+      args: '<name> <shell>',
+      examples: ['sudo node-agent user shell anna /bin/sh'],
+      load: async () => (await import('./user.ts')).userShell,
+    },
+    {
+      name: 'account-service',
+      summary: 'answer one request of an account about itself; started by systemd',
+      hidden: true,
+      examples: ['systemctl status clusteros-account.socket'],
+      load: async () => (await import('./account-service.ts')).serveOwnAccount,
+    },
+    {
       name: 'user login-link',
       summary: 'print a one-time login link for the notebooks; it replaces the previous link',
       args: '<name>',
@@ -96,6 +130,7 @@ export const USER_COMMANDS: CommandSet = {
       name: 'user group add',
       summary: 'add accounts to a group, creating the group if needed',
       args: '<group> [names...]',
+      options: [['--gid <number>', 'the id of a new group, if it owns files already']],
       examples: [
         'sudo node-agent user group add students anna ben',
         'sudo node-agent user group add sudo anna',

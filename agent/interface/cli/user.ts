@@ -1,12 +1,15 @@
 import { readKeyFile } from '../../../settings/ssh-keys.ts';
 import { AgentError } from '../../base/errors.ts';
-import { files, terminal } from '../../base/host.ts';
+import { files, terminal, unixSocket } from '../../base/host.ts';
+import { USERS_GROUP_ID } from '../../base/records/records.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
 import { table } from '../../base/terminal/table.ts';
 import { unknownAccount } from '../../cluster/accounts/names.ts';
+import { notOwnAccount, OWN_ACCOUNT_PATH, type OwnRequest } from '../../cluster/accounts/own-account.ts';
 import { hashPassword } from '../../cluster/accounts/password.ts';
 import { type AccountRequest, MOST_LINK_HOURS } from '../../cluster/accounts/requests.ts';
 import type { AccountView } from '../../cluster/accounts/view.ts';
+import { ask, ORDER_MS, order } from '../api/client.ts';
 import { changeAccount, listAccounts } from '../operations/accounts.ts';
 import { type Context, call, type Options, printResult, rows, tell, type YesOptions } from './context.ts';
 
@@ -15,19 +18,39 @@ interface AddOptions extends Options {
   readonly admin?: boolean;
   readonly group?: string;
   readonly password?: boolean;
+  readonly uid?: string;
+  readonly gid?: string;
 }
 
 type Names = readonly string[];
 
 export async function userAdd(context: Context, options: AddOptions, [name = '']: Names): Promise<void> {
-  const { sshKey, admin, group = '', password } = options;
+  const { sshKey, admin, group = '', password, uid, gid } = options;
   await change(context, options, {
     act: 'add',
     name,
     keys: sshKey === undefined ? [] : await keysIn(sshKey),
     groups: [...group.split(',').filter(Boolean), ...(admin ? ['sudo'] : [])],
-    ...(password ? { password: await newPassword() } : {}),
+    ...(uid === undefined ? {} : { uid: idIn('--uid', uid) }),
+    ...(gid === undefined ? {} : { gid: await primaryGroup(context, gid) }),
+    ...(password ? { password: await hashPassword((await askPasswords(false)).password) } : {}),
   });
+}
+
+function idIn(option: string, text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new AgentError({
+    code: 'account.id',
+    exit: 'usage',
+    message: `invalid value for ${option}: ${JSON.stringify(text.slice(0, 80))}`,
+    fix: option === '--uid' ? 'pass a number' : 'pass a number; user add also takes the name of a group',
+  });
+}
+
+async function primaryGroup(context: Context, text: string): Promise<number> {
+  if (text === 'users') return USERS_GROUP_ID;
+  const named = /^\d/.test(text) ? [] : (await call(context, listAccounts)).groups;
+  return named.find(({ name }) => name === text)?.id ?? idIn('--gid', text);
 }
 
 export async function userList(context: Context, options: Options): Promise<void> {
@@ -57,7 +80,9 @@ function loginOf({ disabled, keys, password }: AccountView): string {
 }
 
 export async function userShow(context: Context, options: Options, [name = '']: Names): Promise<void> {
-  const user = (await call(context, listAccounts)).users.find((account) => account.name === name);
+  const user =
+    (await ownAccount(context, name)) ??
+    (await call(context, listAccounts)).users.find((account) => account.name === name);
   if (user === undefined) throw unknownAccount(name);
   printResult(context, options, user, () => {
     const keys = user.keys.map(
@@ -65,9 +90,11 @@ export async function userShow(context: Context, options: Options, [name = '']: 
     );
     return `${user.name}\n${rows([
       ['id', String(user.id)],
+      ['gid', user.gid === user.id ? undefined : String(user.gid)],
       ['login', loginOf(user)],
       ['groups', user.groups.join(', ') || undefined],
       ['home', user.home],
+      ['shell', user.shell],
       ...keys,
     ])}`;
   });
@@ -78,7 +105,7 @@ export async function userKeyAdd(
   options: Options,
   [name = '', file = '']: Names,
 ): Promise<void> {
-  await change(context, options, { act: 'add-keys', name, keys: await keysIn(file) });
+  await changeOwnToo(context, options, { act: 'add-keys', name, keys: await keysIn(file) });
 }
 
 export async function userKeyRemove(
@@ -86,7 +113,7 @@ export async function userKeyRemove(
   options: Options,
   [name = '', key = '']: Names,
 ): Promise<void> {
-  await change(context, options, { act: 'remove-key', name, key });
+  await changeOwnToo(context, options, { act: 'remove-key', name, key });
 }
 
 export async function userPasswd(
@@ -94,8 +121,20 @@ export async function userPasswd(
   options: Options & { readonly remove?: boolean },
   [name = '']: Names,
 ): Promise<void> {
-  const password = options.remove ? {} : { password: await newPassword() };
-  await change(context, options, { act: 'set-password', name, ...password });
+  const act = 'set-password';
+  if (options.remove) return change(context, options, { act, name });
+  const own = await ownAccount(context, name);
+  const typed = await askPasswords(own?.password === true);
+  if (own !== undefined) return changeOwn(context, options, { act, name, ...typed });
+  await change(context, options, { act, name, password: await hashPassword(typed.password) });
+}
+
+export async function userShell(
+  context: Context,
+  options: Options,
+  [name = '', shell = '']: Names,
+): Promise<void> {
+  await changeOwnToo(context, options, { act: 'set-shell', name, shell });
 }
 
 export async function userLoginLink(
@@ -103,7 +142,11 @@ export async function userLoginLink(
   options: Options & { readonly hours?: string },
   [name = '']: Names,
 ): Promise<void> {
-  const { hours = '24' } = options;
+  await change(context, options, { act: 'login-link', name, hours: linkHours(options.hours ?? '24') });
+}
+
+/** @throws AgentError `account.link-hours` */
+export function linkHours(hours: string): number {
   if (!/^[1-9]\d*$/.test(hours) || Number(hours) > MOST_LINK_HOURS) {
     throw new AgentError({
       code: 'account.link-hours',
@@ -112,7 +155,7 @@ export async function userLoginLink(
       fix: `pass a number from 1 to ${MOST_LINK_HOURS}`,
     });
   }
-  await change(context, options, { act: 'login-link', name, hours: Number(hours) });
+  return Number(hours);
 }
 
 export async function userDisable(context: Context, options: Options, [name = '']: Names): Promise<void> {
@@ -133,10 +176,11 @@ export async function userRemove(context: Context, options: YesOptions, [name = 
 
 export async function userGroupAdd(
   context: Context,
-  options: Options,
+  options: Options & { readonly gid?: string },
   [group = '', ...names]: Names,
 ): Promise<void> {
-  await change(context, options, { act: 'join-group', group, names });
+  const gid = options.gid === undefined ? {} : { gid: idIn('--gid', options.gid) };
+  await change(context, options, { act: 'join-group', group, names, ...gid });
 }
 
 export async function userGroupRemove(
@@ -161,12 +205,35 @@ async function change(context: Context, options: Options, request: AccountReques
   tell(context, options, await call(context, changeAccount, request));
 }
 
-/** It goes to the agent only as a hash. */
-async function newPassword(): Promise<string> {
-  const password = await terminal.askSecret('New password: ');
-  if (!terminal.isInteractive() || (await terminal.askSecret('Repeat it: ')) === password) {
-    return hashPassword(password);
-  }
+/** For an ordinary user, their account. Undefined for who may ask the agent itself. @throws AgentError `agent.forbidden` */
+async function ownAccount({ paths }: Context, name: string): Promise<AccountView | undefined> {
+  if (await unixSocket.mayConnect(paths.socket)) return undefined;
+  if ((await files.look(paths.accountSocket)) === undefined) return undefined;
+  const own = await ask<AccountView>(paths.accountSocket, OWN_ACCOUNT_PATH, ORDER_MS);
+  if (own.name !== name) throw notOwnAccount(name);
+  return own;
+}
+
+async function changeOwn(context: Context, options: Options, request: OwnRequest): Promise<void> {
+  tell(context, options, await order(context.paths.accountSocket, OWN_ACCOUNT_PATH, request));
+}
+
+async function changeOwnToo(
+  context: Context,
+  options: Options,
+  request: OwnRequest & AccountRequest,
+): Promise<void> {
+  const own = await ownAccount(context, request.name);
+  await (own === undefined ? change : changeOwn)(context, options, request);
+}
+
+/** Standard input has the current password, if it is needed, and then the new one. */
+async function askPasswords(withCurrent: boolean): Promise<{ current: string; password: string }> {
+  const questions = ['New password: ', ...(terminal.isInteractive() ? ['Repeat it: '] : [])];
+  const [current = '', password = '', repeated = password] = withCurrent
+    ? await terminal.askSecrets(['Current password: ', ...questions])
+    : ['', ...(await terminal.askSecrets(questions))];
+  if (repeated === password) return { current, password };
   throw new AgentError({ code: 'account.password', exit: 'notDone', message: 'the passwords do not match' });
 }
 

@@ -1,4 +1,4 @@
-import type { AccountDeps } from '../../cluster/accounts/changes.ts';
+import type { Confirmations } from '../../cluster/accounts/confirmations.ts';
 import type { KeyHolder } from '../../cluster/cluster-key/held-keys.ts';
 import type { ConsensusPart } from '../../cluster/consensus/consensus.ts';
 import type { OperationContext } from '../../runtime/contract/operation.ts';
@@ -12,7 +12,9 @@ export interface CoreContext extends OperationContext, Required<Omit<ServiceHook
   readonly departure: Departure;
   /** The names of all roles, also of those that this image lacks. */
   readonly roles: readonly string[];
-  readonly logout: AccountDeps['logout'];
+  readonly confirmations: Confirmations;
+  /** See `createChangeLimit`. */
+  mayChangeOwn(name: string): boolean;
   /** The id of this node. */
   self(): string | undefined;
   now(): Date;

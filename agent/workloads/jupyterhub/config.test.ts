@@ -30,8 +30,7 @@ test('limits of notebooks are whole numbers above 0', () => {
   }
 });
 
-test('notebooks listen where jobs may, and run only as accounts of the cluster', () => {
+test('notebooks listen where jobs may', () => {
   const [first = 0, last = 0] = PORTS.jobs.split('-').map(Number);
   assert.ok(text('clusteros_notebooks.py').includes(`PORTS = range(${first}, ${last + 1})`));
-  assert.ok(text('notebook_helper.py').includes('ACCOUNTS = range(20000, 60000)'));
 });

@@ -17,13 +17,18 @@ import pamela
 HUB = 'clusteros-jupyterhub'
 JOB = 'jupyter-notebook'
 PAM = 'clusteros-notebooks'
-ACCOUNTS = range(20000, 60000)
+SERVICE = 'org.clusteros.node-agent'
 SCRIPT = '#!/bin/sh\nexec /usr/lib/clusteros/notebooks/notebook /usr/lib/clusteros/jupyterhub/bin/python\n'
 
 
 def account(name):
     found = pwd.getpwnam(name)
-    if found.pw_uid not in ACCOUNTS:
+    try:
+        with open(f'/etc/userdb/{found.pw_name}.user') as file:
+            record = json.load(file)
+    except FileNotFoundError:
+        raise KeyError(name) from None
+    if (record['service'], record['uid']) != (SERVICE, found.pw_uid):
         raise KeyError(name)
     return found
 
@@ -78,12 +83,11 @@ def start(user, environment, cores, memory, hours, partition, gpus):
     return {'done': True} if submitted.returncode == 0 else {'error': submitted.stderr[-300:]}
 
 
-def answer(asker, request):
-    if asker in ACCOUNTS:
-        subprocess.run(['mkhomedir_helper', pwd.getpwuid(asker).pw_name, '0077'], check=True)
-        return {'done': True}
+def answer(asker, line):
     if asker != pwd.getpwnam(HUB).pw_uid:
-        return {'error': 'permission denied'}
+        subprocess.run(['mkhomedir_helper', account(pwd.getpwuid(asker).pw_name).pw_name, '0077'], check=True)
+        return {'done': True}
+    request = json.loads(line)
     do = {'login': login, 'link': link, 'start': start, 'stop': stop}[request.pop('do')]
     return do(account(request.pop('user')), **request)
 
@@ -91,9 +95,9 @@ def answer(asker, request):
 def main():
     connection = socket.socket(fileno=0)
     _, asker, _ = struct.unpack('3i', connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
-    request = json.loads(connection.makefile('rb').readline(65536))
+    line = connection.makefile('rb').readline(65536)
     try:
-        result = answer(asker, request)
+        result = answer(asker, line)
     except KeyError:
         result = {'error': 'no account of the cluster'}
     except subprocess.TimeoutExpired:
