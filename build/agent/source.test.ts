@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bundleSource, withoutEnumeration } from './source.ts';
+import { build } from 'esbuild';
+import { ROOT } from '../../bin/installation.mjs';
+import { bundleSource, packageFolders, withoutEnumeration } from './source.ts';
 
 test("the agent loads Node's modules without reading all of their exports", async () => {
   const text = Buffer.from((await bundleSource('0.0.0')).source).toString('latin1');
@@ -22,4 +24,20 @@ test('builtin imports keep their names, and other imports are unchanged', () => 
     'const{createHash,sign:sign2}=process.getBuiltinModule("node:crypto");' +
       'const path=process.getBuiltinModule("node:path");import{x}from"./x.js";',
   );
+});
+
+test('version, status and members start without zod', async () => {
+  const { metafile } = await build({
+    ...{ absWorkingDir: ROOT, entryPoints: ['agent/main.ts'], platform: 'node', format: 'esm' },
+    ...{ bundle: true, write: false, metafile: true },
+  });
+  const commands = ['version', 'status', 'members'].map((name) => `agent/interface/cli/${name}.ts`);
+  const loaded = new Set(['agent/main.ts', ...commands]);
+  for (const file of loaded) {
+    for (const { path, kind, external } of metafile.inputs[file].imports)
+      if (kind !== 'dynamic-import' && !external) loaded.add(path);
+  }
+  const packages = packageFolders([...loaded]).join();
+  assert.match(packages, /commander/);
+  assert.doesNotMatch(packages, /zod/);
 });

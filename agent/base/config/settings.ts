@@ -4,6 +4,7 @@ import { formatIPv4, isPrivate, parseNetwork, sizeOf } from '../../../settings/i
 import { LOG_LEVELS } from '../log.ts';
 import { exposeConflicts, exposeSchema } from './expose.ts';
 import { labelsSchema } from './labels.ts';
+import { USUAL_MTU } from './mtu.ts';
 import { initialPort, port, portConflicts } from './ports.ts';
 import { usersSchema } from './users.ts';
 import { workloadsSchema } from './workloads.ts';
@@ -110,7 +111,7 @@ export const settingsSchema = z
           .int()
           .min(1280)
           .max(8920)
-          .default(1420)
+          .default(USUAL_MTU)
           .describe('largest packet size in bytes; nodes lower it to the smallest path MTU'),
       })
       .prefault({}),

@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import { boottime, clock, files } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { StatusDocument } from './view.ts';
@@ -22,17 +21,14 @@ const MODE = 0o640;
 /** The document of a thousand nodes. */
 const LIMIT = 4 * 1024 * 1024;
 
-/** Only our agent writes the file; it may be one of another version. */
-const written = z.object({
-  answerMs: z.number().min(1_000).max(LONGEST_ANSWER_MS),
+interface Written extends Omit<LastKnown, 'ageMs'> {
   /** Ms since boot: the time of day may be set meanwhile. */
-  atMs: z.number().min(0),
-  status: z.looseObject({ state: z.string(), name: z.string(), conditions: z.array(z.unknown()).readonly() }),
-});
+  readonly atMs: number;
+}
 
 /** @throws AgentError `file.unwritable` */
 export async function writeLastKnown(paths: Paths, status: StatusDocument, answerMs: number): Promise<void> {
-  const record = { answerMs, atMs: boottime.sinceBootMs(), status } satisfies z.input<typeof written>;
+  const record: Written = { answerMs, atMs: boottime.sinceBootMs(), status };
   await files.writeVolatile(paths.lastStatus, `${JSON.stringify(record)}\n`, MODE);
 }
 
@@ -41,14 +37,28 @@ export async function readLastKnown(paths: Paths): Promise<LastKnown | undefined
   const found = await files.readLimited(paths.lastStatus, LIMIT).catch(() => undefined);
   if (found === undefined) return undefined;
   try {
-    const { answerMs, atMs, status } = written.parse(JSON.parse(found.bytes.toString('utf8')));
+    const written: Written = JSON.parse(found.bytes.toString('utf8'));
+    if (!isValid(written)) return undefined;
+    const { answerMs, atMs, status } = written;
     const ageMs = boottime.sinceBootMs() - atMs;
     // From before a restart of the machine, where /run survives one, as in a container: its age is unknown.
     if (ageMs < 0) return undefined;
-    return { answerMs, ageMs, status: status as unknown as StatusDocument };
+    return { answerMs, ageMs, status };
   } catch {
     return undefined;
   }
+}
+
+/** An agent of another version may have written it. No schema: every command would load zod for it. */
+function isValid({ answerMs, atMs, status }: Written): boolean {
+  return (
+    [answerMs, atMs].every(Number.isFinite) &&
+    answerMs >= 1_000 &&
+    answerMs <= LONGEST_ANSWER_MS &&
+    atMs >= 0 &&
+    [status.state, status.name].every((it) => typeof it === 'string') &&
+    Array.isArray(status.conditions)
+  );
 }
 
 /** The document as it was, for programs: how old it is, and why there is no newer one. Pure. */

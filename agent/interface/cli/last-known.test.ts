@@ -107,7 +107,20 @@ test('the last known status is readable by users of the socket only, and ignored
   const ahead = JSON.parse(readFileSync(paths.lastStatus, 'utf8'));
   writeFileSync(paths.lastStatus, JSON.stringify({ ...ahead, atMs: ahead.atMs + 3_600_000 }));
   assert.equal(await readLastKnown(paths), undefined, 'of before the machine was started again');
-  for (const text of ['', '{}', '{"answerMs":1,"atMs":0,"status":{}}', '[1]', 'x'.repeat(100)]) {
+  const { status } = ahead;
+  const damaged = [
+    ...[{ answerMs: '5000' }, { answerMs: 60_001 }, { atMs: null }, { atMs: -1 }, { status: null }],
+    ...[{ status: { ...status, name: 1 } }, { status: { ...status, conditions: {} } }],
+  ].map((change) => JSON.stringify({ ...ahead, ...change }));
+  for (const text of [
+    ...damaged,
+    'null',
+    '',
+    '{}',
+    '{"answerMs":1,"atMs":0,"status":{}}',
+    '[1]',
+    'x'.repeat(100),
+  ]) {
     writeFileSync(paths.lastStatus, text);
     assert.equal(await readLastKnown(paths), undefined, text);
   }

@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
+import { USUAL_MTU } from '../../base/config/mtu.ts';
 import { AgentError, describeError, type ExitName } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { count } from '../../base/plural.ts';
@@ -17,7 +17,6 @@ import { type Context, type Options, printResult } from './context.ts';
 import { memberTable } from './members.ts';
 
 const WIDTH = 100;
-const USUAL_MTU = DEFAULT_SETTINGS.mesh.mtu;
 const REFUSALS = 5;
 const EVENTS = 3;
 /** How an agent fails when it cannot report its state. */
