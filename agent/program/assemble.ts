@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { quorumMsOf, stepOf, USUAL } from '../base/config/steps.ts';
+import { quorumMsOf, slackOf, stepOf, USUAL } from '../base/config/steps.ts';
 import { AgentError, EXIT_CODES } from '../base/errors.ts';
 import { clock, processes } from '../base/host.ts';
 import type { Log } from '../base/log.ts';
@@ -111,6 +111,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     units,
     paths,
     log,
+    slack: () => slackOf(store.get('timers')),
     onRefusal: (address, reason) => discovery.refusals.record(address, 'gossip', reason),
     refused: () => new Set(store.get('registry')?.evicted ?? []),
   });

@@ -103,3 +103,8 @@ function step(
 export function leaseFor(step: StepName, need: StepName, wishSeconds: number | undefined): number {
   return Math.max(stepOf(step).leaseSeconds, stepOf(need).leaseSeconds, wishSeconds ?? 0);
 }
+
+/** The slack of the cluster's step, or of what this machine needs if that is more. Pure. */
+export function slackOf(timers: { readonly step: StepName; readonly need: StepName } | undefined): number {
+  return Math.max(stepOf(timers?.step ?? USUAL).slack, stepOf(timers?.need ?? USUAL).slack);
+}

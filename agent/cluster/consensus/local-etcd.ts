@@ -43,6 +43,7 @@ export function createLocalEtcd(paths: Paths, units: Units): LocalEtcd {
   let certified: { readonly mark: string; readonly atMs: number } | undefined;
   let restarts = NO_FAILURES;
   let wasStarted = false;
+  let installed: { readonly mark: string | undefined; readonly release: EtcdRelease } | undefined;
 
   /**
    * Without what only matters for the first start of a data folder, and without etcd's release: an upgrade of the
@@ -81,12 +82,16 @@ export function createLocalEtcd(paths: Paths, units: Units): LocalEtcd {
         return;
       }
       certified = undefined;
-      if (wasStarted) restarts = failed(restarts, nowMs, POLICY);
+      if (wasStarted) [restarts, installed] = [failed(restarts, nowMs, POLICY), undefined];
       wasStarted = false;
       if (!force && !mayTry(restarts, nowMs, POLICY)) return;
       await files.needFolder(run, 0o700);
       await files.needFolder(dataFolder(paths.state), 0o700);
-      const release = await installedRelease();
+      // Not asked again for a planned restart: a machine that needs slower timers may not get the answer in time.
+      const mark = files.markOf(ETCD);
+      if (installed === undefined || installed.mark !== mark)
+        installed = { mark, release: await installedRelease() };
+      const { release } = installed;
       const config = memberConfig({ ...wish, tls, dataFolder: dataFolder(paths.state), release });
       const text = force ? JSON.stringify({ ...JSON.parse(config), 'force-new-cluster': true }) : config;
       await files.writeVolatile(configFile, text, 0o640);

@@ -25,6 +25,8 @@ export interface GossipDeps {
   readonly onRefusal: (address: string, reason: string) => void;
   /** Node ids that are not invited: evicted ones. */
   readonly refused?: () => ReadonlySet<string>;
+  /** Of this node's timers; 1 when absent. */
+  readonly slack?: () => number;
   /** Where Serf listens, for tests; everywhere when absent. */
   readonly bind?: string;
   /** Monotonic ms; the machine's own unless a test has another. */
@@ -60,7 +62,8 @@ export function gossipService(deps: GossipDeps): GossipService {
     session.markStale();
     nudge();
   };
-  const supervisor = createSupervisor(serf, session, deps.log);
+  const { slack = () => 1 } = deps;
+  const supervisor = createSupervisor(serf, session, deps.log, slack);
   const joiner = createJoiner(deps.log, lookAgain);
   let endpoint: Endpoint | undefined;
 
@@ -88,10 +91,8 @@ export function gossipService(deps: GossipDeps): GossipService {
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       deps.log.debug('serf does not answer', { reason: error.message });
-      return outcome(
-        false,
-        whileSilent(nowMs - (session.silentSinceMs ?? nowMs), supervisor.now().patienceMs),
-      );
+      const silentMs = nowMs - (session.silentSinceMs ?? nowMs);
+      return outcome(false, whileSilent(silentMs, supervisor.now().patienceMs, slack()));
     }
     const refused = deps.refused?.() ?? new Set();
     for (const { id, status } of session.members) {
@@ -145,10 +146,14 @@ export function gossipService(deps: GossipDeps): GossipService {
 }
 
 /** A start may take a moment; after that, it is reported. Pure. */
-function whileSilent(silentMs: number, patienceMs: number): Pick<Outcome, 'conditions' | 'againMs'> {
+function whileSilent(
+  silentMs: number,
+  patienceMs: number,
+  slack: number,
+): Pick<Outcome, 'conditions' | 'againMs'> {
   return silentMs < SILENT_MS
-    ? { againMs: STARTING_MS }
-    : { conditions: [deaf(silentMs, patienceMs)], againMs: PROBLEM_MS };
+    ? { againMs: STARTING_MS * slack }
+    : { conditions: [deaf(silentMs, patienceMs)], againMs: PROBLEM_MS * slack };
 }
 
 /** @throws AgentError `gossip.not-running` */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slackOf } from '../../base/config/steps.ts';
 import { failed, NO_FAILURES, type RestartState } from '../engine/restart.ts';
 import { keyringHolds, renderKeyring, serfConfig, serfFiles, unitSpec } from './config.ts';
 import { datedMembers } from './members.ts';
@@ -23,6 +24,7 @@ const SERF: Observed = {
   moved: false,
   silentSinceMs: undefined,
   restart: NO_FAILURES,
+  slack: 1,
   leaving: false,
 };
 
@@ -75,6 +77,12 @@ test('a Serf that was silent before gets twice the time, up to two minutes', () 
     seen.push(patience(restart));
   }
   assert.deepEqual(seen, [15_000, 30_000, 60_000, 120_000, 120_000]);
+});
+
+test('on slow timers, a silent Serf gets more time before its restart', () => {
+  const silent = { ...SERF, silentSinceMs: 0, slack: slackOf({ step: 'normal', need: 'slowest' }) };
+  assert.equal(planSerf(silent, 89_999), 'keep');
+  assert.equal(planSerf(silent, 90_000), 'kill-and-restart');
 });
 
 test('a member keeps its time while its state stays', () => {

@@ -10,6 +10,8 @@ export interface Observed {
   /** Monotonic ms since which every question to it failed; undefined when the last was answered. */
   readonly silentSinceMs: number | undefined;
   readonly restart: RestartState;
+  /** Of this node's timers; see `Step`. */
+  readonly slack: number;
   /** The operator ordered a leave. */
   readonly leaving: boolean;
 }
@@ -32,11 +34,11 @@ export const DEAF_MS = 15_000;
 const MOST_DOUBLINGS = 3;
 
 /**
- * How long Serf may be silent, in ms. It doubles with each recent failure: on an overloaded machine, a restart only
- * adds load. Pure.
+ * How long Serf may be silent, in ms. It grows with slower timers, and doubles with each recent failure: on an
+ * overloaded machine, a restart only adds load. Pure.
  */
-export function patienceOf(restart: RestartState): number {
-  return DEAF_MS * 2 ** Math.min(restart.failures, MOST_DOUBLINGS);
+export function patienceOf(restart: RestartState, slack: number): number {
+  return DEAF_MS * Math.max(slack, 2 ** Math.min(restart.failures, MOST_DOUBLINGS));
 }
 
 /** What to do with Serf's process. Pure. */
@@ -44,7 +46,8 @@ export function planSerf(observed: Observed, nowMs: number): Step {
   if (observed.leaving) return 'keep';
   if (observed.unit !== 'running') return mayTry(observed.restart, nowMs) ? 'start' : 'wait';
   const deaf =
-    observed.silentSinceMs !== undefined && nowMs - observed.silentSinceMs >= patienceOf(observed.restart);
+    observed.silentSinceMs !== undefined &&
+    nowMs - observed.silentSinceMs >= patienceOf(observed.restart, observed.slack);
   if (deaf) return mayTry(observed.restart, nowMs) ? 'kill-and-restart' : 'wait';
   if (observed.current) return 'keep';
   return observed.moved ? 'leave-and-restart' : 'restart';

@@ -46,7 +46,12 @@ const STOP_MS = 5_000;
 /** A Serf answers within milliseconds; what else has the port may say nothing at all. */
 const ORPHAN_MS = 1_000;
 
-export function createSupervisor(serf: SerfProcess, session: Session, log: Log): Supervisor {
+export function createSupervisor(
+  serf: SerfProcess,
+  session: Session,
+  log: Log,
+  slack: () => number,
+): Supervisor {
   let restart = NO_FAILURES;
   let leaving = false;
   let starts = 0;
@@ -97,13 +102,14 @@ export function createSupervisor(serf: SerfProcess, session: Session, log: Log):
         moved: told !== undefined && told !== settings.advertise && hasOthers(session.members, settings.id),
         silentSinceMs: session.silentSinceMs,
         restart,
+        slack: slack(),
         leaving,
       },
       nowMs,
     );
     if (next === 'keep') return undefined;
     if (next === 'wait' && now.state === 'running')
-      return deaf(nowMs - (session.silentSinceMs ?? nowMs), patienceOf(restart));
+      return deaf(nowMs - (session.silentSinceMs ?? nowMs), patienceOf(restart, slack()));
     // A program that is absent has not ended: it has never begun.
     if (next === 'wait') return absent ?? endedCondition(now, settings, restart);
     if (next !== 'start') {
@@ -133,7 +139,7 @@ export function createSupervisor(serf: SerfProcess, session: Session, log: Log):
     now: () => ({
       leaving,
       running: watch.isRunning(),
-      patienceMs: patienceOf(restart),
+      patienceMs: patienceOf(restart, slack()),
       starts,
       told,
     }),

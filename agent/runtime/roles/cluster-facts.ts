@@ -1,5 +1,5 @@
 import { changedLabels, type Labels } from '../../base/config/labels.ts';
-import { slowestOf, stepOf } from '../../base/config/steps.ts';
+import { slackOf } from '../../base/config/steps.ts';
 import type { WorkloadSettings } from '../../base/config/workloads.ts';
 import type { Card } from '../../base/records/card.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
@@ -70,7 +70,7 @@ export function clusterFactsOf(view: View, resigned: Obstacle | undefined): Clus
   return {
     me: identity.id,
     leaseSeconds: timers.leaseSeconds,
-    slack: stepOf(slowestOf([timers.step, timers.need]) ?? timers.step).slack,
+    slack: slackOf(timers),
     range: settings.mesh.range,
     may,
     why: may === true ? NOT_REACHABLE : may,
