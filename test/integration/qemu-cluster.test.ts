@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { rebootGuest } from '../../qemu/booted.ts';
 import { newKey } from '../cluster/forming.ts';
 import type { Machine } from '../cluster/machines.ts';
-import { withMachines } from '../cluster/qemu/with-machines.ts';
+import { NO_JOBS, withMachines } from '../cluster/qemu/with-machines.ts';
 import { assertConfined } from '../cluster/systemd/confined.ts';
 import { becomeOne, liveThrough } from '../cluster/systemd/life.ts';
 import { noUnitFailed } from '../cluster/systemd/units.ts';
@@ -23,14 +23,6 @@ const yamlFor = (machines: number) => `cluster:
 consensus:
   expect: ${machines}
   timers: slowest
-`;
-
-/** With these, three emulated machines want more than two processors: they miss even the longest lease. */
-const NO_JOBS = `workloads:
-  slurm-controller: { enabled: false }
-  slurm-node: { enabled: false }
-  munge: { enabled: false }
-  node-metrics: { enabled: false }
 `;
 
 /**
