@@ -24,6 +24,7 @@ import type { Machine } from '../cluster/machines.ts';
 import { allIdle, containers } from '../cluster/slurm/cluster.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
+import { depth } from '../depth.ts';
 import { cacheEnvironment, cli, ROOT } from '../images.ts';
 import { describeBuilder } from '../manual/reference.ts';
 
@@ -66,7 +67,9 @@ test("the commands on the operator's computer make a seed for three machines", a
   assert.match(await inSeed('user-data'), /name: "?clusteros\b.*ssh-ed25519 /s);
 });
 
-test('an account that is created over SSH runs its first jobs on three nodes', async (t) => {
+test('an account that is created over SSH runs its first jobs on three nodes', {
+  skip: depth('the commands of the getting-started page on three containers', 2),
+}, async (t) => {
   const settings = parse(await inSeed('clusteros/node.yaml'));
   const { cluster, end } = await containers({
     name: 'cosstarted',
