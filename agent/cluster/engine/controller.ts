@@ -1,3 +1,4 @@
+import { slackOf } from '../../base/config/steps.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
@@ -211,9 +212,11 @@ async function limited(
     tooLong = new Error(`not finished after ${timeoutMs / 1000} s`);
     limit.abort(tooLong);
     late(tooLong);
-    cancel = clock.after(abortedMs, () =>
+    // A new agent would only add to the load of a slow machine.
+    const patienceMs = abortedMs * slackOf(view.get('timers'));
+    cancel = clock.after(patienceMs, () =>
       giveUp(
-        `${name} was aborted after ${timeoutMs / 1000} s and is still running ${abortedMs / 1000} s later`,
+        `${name} was aborted after ${timeoutMs / 1000} s and is still running ${patienceMs / 1000} s later`,
       ),
     );
   });

@@ -186,3 +186,13 @@ test('a pass that ignores the end is left when the process ends, and awaited whe
   await going.engine.done;
   assert.equal(closed, 2);
 });
+
+test('on slow timers, an aborted pass gets more time before the process ends', async (t) => {
+  const { promise, resolve } = Promise.withResolvers();
+  const hung = { name: 'hung', inputs: [], outputs: [], timeoutMs: 20, abortedMs: 30 };
+  const { gaveUp, store } = engineFor(t, [{ ...hung, reconcile: () => promise }]);
+  store.set('timers', { step: 'slowest', need: 'normal' });
+  await eventually(() => gaveUp.length === 1);
+  resolve({});
+  assert.match(gaveUp[0], /still running 0\.18 s later/);
+});
