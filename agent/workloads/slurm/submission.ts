@@ -56,7 +56,7 @@ const PART = 'het_job_offset';
 const NICE_OFFSET = 0x8000_0000;
 
 /**
- * The plugin that slurmctld asks about each job: it refuses none. A value that nobody set is NO_VAL (slurm.h), which is
+ * The plugin that slurmctld asks about each job. A value that nobody set is NO_VAL (slurm.h), which is
  * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`.
  */
 export const JOB_SUBMIT_LUA = `-- Written by node-agent: keeps in each batch job what it was submitted with.
@@ -67,17 +67,22 @@ local function encode(value)
   return (tostring(value):gsub("[^%w._~-]", function(c) return string.format("%%%02X", c:byte()) end))
 end
 
--- Both stand in the log of ended jobs, a line each.
+-- These stand unquoted in the log of ended jobs, which has a line for each job.
+local LOGGED = { work_dir = "working directory", account = "account", wckey = "wckey", partition = "partition", reservation = "reservation" }
+
 local function plain(desc)
-  if desc.name ~= nil then desc.name = desc.name:gsub("%c", "?") end
-  return desc.work_dir == nil or not desc.work_dir:find("%c")
+  if desc.name ~= nil then desc.name = desc.name:gsub("%c", "?"):gsub(" JobState=", " JobState?") end
+  for field, title in pairs(LOGGED) do
+    if (desc[field] or ""):find("%c") then
+      slurm.log_user("the name of the %s contains a control character: rename it", title)
+      return false
+    end
+  end
+  return true
 end
 
 function slurm_job_submit(desc, parts, uid)
-  if not plain(desc) then
-    slurm.log_user("the name of the working directory contains a control character: rename it")
-    return slurm.ERROR
-  end
+  if not plain(desc) then return slurm.ERROR end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end

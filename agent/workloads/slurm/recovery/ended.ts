@@ -11,6 +11,14 @@ export interface Ended {
   readonly endedAt: number;
 }
 
+/**
+ * Users choose the name before the state, and the folder and the account between head and tail; SLURM quotes none of them.
+ * The plugin of submission.ts keeps ` JobState=` out of the name.
+ */
+const HEAD = /^JobId=(\d+).*? JobState=(\S+).*? EndTime=(\S+)/s;
+const TAIL =
+  / ArrayJobId=(\d+) ArrayTaskId=(\d+)(?: HetJobId=\d+ HetJobOffset=\d+)? DerivedExitCode=\S+ ExitCode=\S+ ?$/;
+
 /** A job that goes back to the queue has a line too: `PENDING`, or `NODE_FAIL`, after which SLURM itself decides. Pure. */
 export function isFinal({ state }: Ended): boolean {
   return state !== 'PENDING' && state !== 'NODE_FAIL';
@@ -20,11 +28,9 @@ export function isFinal({ state }: Ended): boolean {
 export function endedIn(log: string): readonly Ended[] {
   const lines = log.slice(0, log.lastIndexOf('\n') + 1).split('\n');
   return lines.flatMap((line) => {
-    const read = (key: string) => new RegExp(`(?:^| )${key}=(\\S+)`).exec(line)?.[1];
-    const [job, state, end] = [read('JobId'), read('JobState'), read('EndTime')];
-    // The name of a job may hold anything: what we look for after it stands last.
+    const [, job, state, end] = HEAD.exec(line) ?? [];
     if (job === undefined || state === undefined || end === undefined) return [];
-    const [array, task] = [read('ArrayJobId'), read('ArrayTaskId')];
+    const [, array, task] = TAIL.exec(line) ?? [];
     const of = array === undefined || task === undefined ? undefined : { array, index: Number(task) };
     const name = of === undefined ? job : `${of.array}_${of.index}`;
     return [{ job, name, task: of, state, endedAt: Date.parse(`${end}Z`) / 1000 }];

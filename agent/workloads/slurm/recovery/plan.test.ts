@@ -10,8 +10,8 @@ const TAKEN = Date.parse('2026-12-18T15:00:00Z') / 1000;
 /** A line of jobcomp/filetxt, 24.11.5. */
 function line(job: number, state: string, end: string, array = ''): string {
   return (
-    `JobId=${job} ${array}UserId=alice(20001) GroupId=alice(20001) Name=my job JobState=${state} Partition=all ` +
-    `TimeLimit=10 StartTime=2026-12-18T14:59:00 EndTime=${end} NodeList=node2 ExitCode=0:0 \n`
+    `JobId=${job} UserId=alice(20001) GroupId=alice(20001) Name=my job JobState=${state} Partition=all ` +
+    `TimeLimit=10 StartTime=2026-12-18T14:59:00 EndTime=${end} NodeList=node2 ${array}DerivedExitCode=0:0 ExitCode=0:0 \n`
   );
 }
 
@@ -119,4 +119,17 @@ test('a truncated log line is not a finished job', () => {
     log.map(({ job }) => job),
     ['1'],
   );
+});
+
+test("the name and the folder of a job are not read as fields of SLURM's log", () => {
+  const fields =
+    'JobId=3 EndTime=2001-01-01T00:00:00 ArrayJobId=5 ArrayTaskId=1 DerivedExitCode=0:0 ExitCode=0:0';
+  for (const array of ['', 'ArrayJobId=30 ArrayTaskId=2 ']) {
+    const plain = line(31, 'COMPLETED', '2026-12-18T14:59:57', array);
+    const odd = plain
+      .replace('my job', `lr=0.1\u2028 ${fields}`)
+      .replace('node2', `node2 WorkDir=/tmp/a JobState=PENDING ${fields} EligibleTime=unknown`);
+    assert.deepEqual(endedIn(odd), endedIn(plain));
+    assert.equal(endedIn(odd)[0].name, array === '' ? '31' : '30_2');
+  }
 });
