@@ -6,7 +6,7 @@
 #         reported. If they write a file, both write the same one.
 # Why:    MPICH looks for PMI_FD or PMI_PORT in the environment, which SLURM's pmi2 sets and its pmix does not; without
 #         them it takes itself for a program started by hand.
-# Ours:   srun starts programs that are linked with libmpich by pmi2 (agent/workloads/slurm/mpi.ts).
+# Ours:   srun starts programs that are linked with libmpich by pmi2 (agent/workloads/slurm/cli_filter.lua.in).
 #
 # Needs what two-slurm-nodes.sh says. Fails when the behaviour is another one.
 set -euo pipefail

@@ -127,3 +127,22 @@ test('the sessions of a removed account with a chosen id end, but not those of a
   await pass(start(), [], '10');
   assert.ok(running.has(3417));
 });
+
+test('a node confirms a new account after its home directory, and reports a missing one', async (t) => {
+  const { put, paths } = makeSandbox(t);
+  put('state/identity.json', '{}');
+  const confirmed = [];
+  let accounts = { ...ACCOUNTS, users: [], revision: '1' };
+  const part = createAccounts({ ...paths, systemAccounts: [] }, { list: async () => [] }, async () => {
+    confirmed.push(part.hasWritten(accounts.revision));
+    return confirmed.length > 1;
+  });
+  const get = (name) => (name === 'registry' ? { accounts } : { settings: { settings: DEFAULT_SETTINGS } });
+  const pass = async () => (await part.controller.reconcile({ get })).conditions.map(({ code }) => code);
+  assert.deepEqual(await pass(), []);
+  accounts = { ...ACCOUNTS, users: ACCOUNTS.users.slice(0, 1), revision: '2' };
+  assert.deepEqual(await pass(), ['home.not-created']);
+  accounts = { ...ACCOUNTS, revision: '3' };
+  assert.deepEqual(await pass(), []);
+  assert.deepEqual(confirmed, [false, false]);
+});

@@ -6,7 +6,7 @@ import type { Paths } from '../../base/paths.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
 import type { Accounts } from '../registry/registry.ts';
-import { hasSharedHomes, homeConditions } from './homes.ts';
+import { hasSharedHomes, homeConditions, makeLocalHomes, NOT_MADE } from './homes.ts';
 import { wasGiven } from './ids.ts';
 import { enabledIds, keepAccounts, keptEnabled } from './kept-accounts.ts';
 import { readsUserTable, systemNames } from './names.ts';
@@ -36,7 +36,12 @@ const LOOKUP_MS = 250;
 const LIMIT = 4 * 1024 * 1024;
 
 /** Writes the accounts of the cluster for this node's system, and ends the sessions of those that are closed. */
-export function createAccounts(paths: AccountPaths, sessions: Sessions): AccountsPart {
+export function createAccounts(
+  paths: AccountPaths,
+  sessions: Sessions,
+  makeHomes: () => Promise<boolean> = makeLocalHomes,
+): AccountsPart {
+  let lacksHomes = false;
   let lookMs = 0;
   let system: ReadonlySet<string> = new Set();
   /** Ids that the cluster did not give, of accounts that were enabled here: only while they have processes. */
@@ -73,6 +78,9 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
       await clock.pause(LOOKUP_MS);
     }
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
+    if (isShared || accounts.users.length === 0) lacksHomes = false;
+    else if (applied === undefined || [...written.keys()].some((name) => name.endsWith('.user')))
+      lacksHomes = !(await makeHomes());
     const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));
     const conditions = hidden.map(({ name }) => taken(name));
     applied = { accounts, isShared, isLogin, atMs: clock.monotonicMs(), conditions };
@@ -106,9 +114,14 @@ export function createAccounts(paths: AccountPaths, sessions: Sessions): Account
           const closed = (await running()).filter(isClosed);
           if (!isNew) former = former.filter((id) => closed.includes(id));
           await Promise.all(closed.map(sessions.end));
+          if (lacksHomes && !isNew) lacksHomes = !(await makeHomes());
           lookMs = clock.monotonicMs() + (isNew || closed.length > 0 ? SOON_MS : LOOK_MS);
         }
-        const conditions = [...(applied?.conditions ?? []), ...homeConditions(settings)];
+        const conditions = [
+          ...(applied?.conditions ?? []),
+          ...homeConditions(settings),
+          ...(lacksHomes ? [NOT_MADE] : []),
+        ];
         return { outputs: { userdb: 'written' }, conditions, againMs: lookMs - clock.monotonicMs() };
       },
     },

@@ -1,12 +1,11 @@
 import * as path from 'node:path';
 import { isExpected } from '../../../base/errors.ts';
-import { clock, files, network } from '../../../base/host.ts';
+import { clock, embeddedScript, files, network } from '../../../base/host.ts';
 import { readRecord } from '../../../base/own-record.ts';
 import type { FoundCondition } from '../../../cluster/engine/controller.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
-import { CLI_FILTER_LUA } from '../mpi.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
 import { JOB_SUBMIT_LUA } from '../submission.ts';
@@ -23,6 +22,7 @@ import {
 } from './additions.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
+const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
 /** Beside the state of slurmctld, so that it follows the controller. */
 const TAKEN = 'settings.json';
 const TAKEN_BYTES = 256 * 1024;
@@ -79,7 +79,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const { paths } = context;
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
-      await files.writeVolatile(path.join(folder, 'cli_filter.lua'), CLI_FILTER_LUA, 0o640);
+      await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
