@@ -170,6 +170,28 @@ export const settingsSchema = z
           .describe('NTP servers, instead of those from DHCP and the public ones'),
       })
       .prefault({}),
+    mail: z
+      .strictObject({
+        relay: z
+          .string()
+          .refine(
+            (text) => text === '' || isHost(text),
+            'expected a host name or an IP address, without a port',
+          )
+          .default('')
+          .describe('SMTP server that accepts mail from the nodes without a login'),
+        port: port.default(25).describe('its port; 465 begins with TLS'),
+        from: z
+          .string()
+          .regex(/^([\w.+-]+@[A-Za-z0-9.-]+)?$/, 'expected an address, such as cluster@example.org')
+          .default('')
+          .describe('address of the sender; recipients without a domain get this domain'),
+      })
+      .refine(({ relay, from }) => relay === '' || from !== '', {
+        path: ['from'],
+        error: 'expected an address with relay, such as cluster@example.org',
+      })
+      .prefault({}),
     metrics: z
       .strictObject({
         port: port.default(initialPort('metrics', 'port')).describe('Prometheus metrics, tcp in the mesh'),

@@ -69,3 +69,11 @@ test('a job is resubmitted with its own variables, and finds the controller by i
     'CLUSTEROS_SUBMISSION=from=/home/alice/a=b',
   ]);
 });
+
+test('a resubmitted job sends the mail that its user asked for', () => {
+  const optionsOf = (bits) =>
+    submissionIn(environmentFile(`CLUSTEROS_SUBMISSION=mail_type=${bits}`), new Map()).options;
+  assert.deepEqual(optionsOf(6), ['--mail-type=END,FAIL']);
+  assert.deepEqual(optionsOf(1057), ['--mail-type=BEGIN,TIME_LIMIT_90,INVALID_DEPEND']);
+  assert.deepEqual(optionsOf(0), []);
+});

@@ -18,6 +18,10 @@ const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = 
   exc_nodes: (value) => [`--exclude=${value}`],
   features: (value) => [`--constraint=${value}`],
   licenses: (value) => [`--licenses=${value}`],
+  mail_type: (value) =>
+    Number(value) > 0
+      ? [`--mail-type=${MAIL_TYPES.filter((_, bit) => Number(value) & (1 << bit)).join()}`]
+      : [],
   mail_user: (value) => [`--mail-user=${value}`],
   mem_per_tres: (value) => [`--mem-per-gpu=${countIn(value)}M`],
   min_mem_per_cpu: (value) => [`--mem-per-cpu=${value}M`],
@@ -45,6 +49,11 @@ const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = 
   wckey: (value) => [`--wckey=${value}`],
   work_dir: (value) => [`--chdir=${value}`],
 };
+/** By their bit: MAIL_JOB_BEGIN and the following of slurm.h. */
+const MAIL_TYPES = [
+  ...['BEGIN', 'END', 'FAIL', 'REQUEUE', 'TIME_LIMIT', 'TIME_LIMIT_90', 'TIME_LIMIT_80', 'TIME_LIMIT_50'],
+  ...['STAGE_OUT', 'ARRAY_TASKS', 'INVALID_DEPEND'],
+];
 /** Set by slurmctld from the credential of sbatch. Every value is an id, also 65534. */
 const IDS = ['user_id', 'group_id'] as const;
 /** Two fields that make one option. */
@@ -59,7 +68,11 @@ const NICE_OFFSET = 0x8000_0000;
  * The plugin that slurmctld asks about each job. A value that nobody set is NO_VAL (slurm.h), which is
  * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`.
  */
-export const JOB_SUBMIT_LUA = `-- Written by node-agent: keeps in each batch job what it was submitted with.
+export const jobSubmitPlugin = ({
+  sendsMail,
+}: {
+  readonly sendsMail: boolean;
+}): string => `-- Written by node-agent: keeps in each batch job what it was submitted with.
 local FIELDS = { ${[...Object.keys(OPTIONS), ...NODES, ARRAY, PART].map((name) => `"${name}"`).join(', ')} }
 local UNSET = { ["65534"] = true, ["4294967294"] = true, ["18446744073709551614"] = true, ["1.844674407371e+19"] = true }
 
@@ -83,6 +96,9 @@ end
 
 function slurm_job_submit(desc, parts, uid)
   if not plain(desc) then return slurm.ERROR end
+  if desc.mail_type ~= 0 and not ${sendsMail} then
+    slurm.log_user("this cluster sends no mail: ask your administrator to set mail.relay")
+  end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end

@@ -8,7 +8,6 @@ import { clusterNameOf } from '../cluster-name.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
-import { JOB_SUBMIT_LUA } from '../submission.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
 import {
   type Additions,
@@ -20,6 +19,7 @@ import {
   withUsed,
   wordsFor,
 } from './additions.ts';
+import { mailWish, writeMailFiles } from './mail.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
@@ -84,9 +84,9 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       // Every slurmd gets this line, and reads the file of its own machine.
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
       await files.writeVolatile(path.join(folder, 'gres.conf'), gres, 0o640);
-      await files.writeVolatile(path.join(folder, 'job_submit.lua'), JOB_SUBMIT_LUA, 0o640);
       const record = (await readRecord(fileOf(context), TAKEN_BYTES, additionsSchema)) ?? NOTHING;
       const before = await startable(record, stateFolder(context));
+      await writeMailFiles(folder, settingsOf(context), before.extra);
       if (accountingWish(context, before).length > 0)
         await agreeOnNumber(clusterNameOf(context), stateFolder(context));
       // This node may have another version of SLURM than the last holder.
@@ -97,7 +97,8 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
     async follow(context) {
       const { partitions, extra: lines } = settingsOf(context)?.workloads[CONTROLLER] ?? NOTHING;
       const accounting = accountingWish(context, taken);
-      const extra = [...accounting, ...lines];
+      const extra = [...accounting, ...mailWish(settingsOf(context)), ...lines];
+      await writeMailFiles(configFolder(context.paths), settingsOf(context), extra);
       if (isSame({ partitions, extra }, taken)) {
         refused = [];
         return;
