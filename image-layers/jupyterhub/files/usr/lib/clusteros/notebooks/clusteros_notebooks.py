@@ -5,7 +5,7 @@ import importlib
 import re
 import secrets
 
-from clusteros_logins import ask_helper, id_of
+from clusteros_logins import ask_helper, id_of, record_of
 from jupyterhub.spawner import Spawner
 from tornado.web import HTTPError
 from traitlets import Bool, Dict, List, default
@@ -13,6 +13,8 @@ from traitlets import Bool, Dict, List, default
 JOB = 'jupyter-notebook'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
 PORTS = range(32768, 61000)
+# Its jobs share cores: agent/workloads/slurm/settings/notebooks.ts.
+SHARING = 'notebooks'
 TITLES = {'cores': 'Processor cores', 'memory': 'Memory in GiB', 'hours': 'Ends after hours'}
 USUAL = {'cores': 1, 'memory': 2, 'hours': 8}
 
@@ -45,6 +47,7 @@ class Job:
         self.notebook, self.user = notebook, notebook.user.name
 
     async def create(self, chosen):
+        chosen = {**chosen, 'partition': chosen['partition'] or (await partitions())[0]}
         answer = await ask_helper(do='start', user=self.user, environment=self.notebook.get_env(), **chosen)
         if not answer.get('done'):
             raise Refused(answer.get('error', 'SLURM does not answer: try again in a minute'))
@@ -56,6 +59,7 @@ class Job:
             return None, 'SLURM does not answer, which may be a failover'
         for state, node, reason in (line.split('|', 2) for line in shown.splitlines()):
             if state == 'RUNNING':
+                self.notebook.node = node
                 return f'{node}.clusteros.internal', f'The notebook starts on {node}'
             if state != 'COMPLETING':
                 return None, f'Waits in the queue: {reason}'
@@ -72,13 +76,15 @@ class Notebook(Spawner):
     has_jobs = Bool(config=True, help='Whether the cluster has SLURM')
     # The id of the account if it is a pod.
     pod = None
+    # Where its last job ran.
+    node = None
     message = 'Submitting the notebook'
 
     def get_state(self):
-        return {'pod': self.pod} if self.pod else {}
+        return {name: value for name, value in {'pod': self.pod, 'node': self.node}.items() if value}
 
     def load_state(self, state):
-        self.pod = state.get('pod')
+        self.pod, self.node = state.get('pod'), state.get('node')
 
     async def place(self):
         if self.pod is None and self.has_jobs:
@@ -97,6 +103,9 @@ class Notebook(Spawner):
         if self.has_jobs:
             places = {'': 'SLURM', **places}
             fields += await job_fields()
+        if not record_of(self.user.name).get('homeDirectory', '').startswith('/home/shared/'):
+            fields += [await node_field(self.node)] if self.has_jobs and self.node else []
+            fields.append('<p>Home directories are not shared: your files stay on the node where you save them.</p>')
         if self.images:
             fields.insert(0, choice_field('image', 'Runs in', places))
         return ''.join(fields)
@@ -112,9 +121,12 @@ class Notebook(Spawner):
         self.chosen = {
             name: number(TITLES[name], options.get(name, self.usual(name)), 1, most) for name, most in self.limits.items()
         }
-        image, partition = options.get('image'), str(options.get('partition', 'all'))
+        image, partition = options.get('image'), str(options.get('partition', ''))
         gpus = number('GPUs', options.get('gpus', 0), 0, 64)
-        if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
+        node = str(options.get('node', ''))
+        if not re.fullmatch(r'[a-z0-9-]{0,63}', node):
+            raise Refused('Node: expected one of the list')
+        if not re.fullmatch(r'[\w.-]{0,64}', partition):
             raise Refused('Partition: expected one of the list')
         if not (self.has_jobs or self.images):
             raise Refused('There is no container image for notebooks: ask your administrator')
@@ -122,7 +134,7 @@ class Notebook(Spawner):
             raise Refused('Runs in: expected one of the list')
         if image and gpus:
             raise Refused('GPUs: only notebooks in SLURM can have them')
-        self.chosen |= {'image': image} if image else {'partition': partition, 'gpus': gpus}
+        self.chosen |= {'image': image} if image else {'partition': partition, 'gpus': gpus, 'node': node}
 
     async def start(self):
         self.ip, self.port, self.message = '0.0.0.0', secrets.choice(PORTS), Notebook.message
@@ -161,12 +173,23 @@ class Notebook(Spawner):
         raise Refused('The notebook cannot be stopped now: it ends later, when it is idle')
 
 
+async def partitions():
+    """The usual one first."""
+    names = set((await slurm('sinfo', '--noheader', '--format=%R') or 'all').split())
+    return sorted(names, key=lambda name: (name != SHARING, name != 'all', name))
+
+
+async def node_field(last):
+    names = sorted(set((await slurm('sinfo', '--noheader', '--Node', '--format=%N') or last).split()))
+    first = {last: f'{last}, which has the files of your last notebook'} if last in names else {}
+    return choice_field('node', 'Node', {**first, '': 'Any node', **{name: name for name in names if name != last}})
+
+
 async def job_fields():
-    shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
-    names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
+    shown = await slurm('sinfo', '--noheader', '--format=%G') or ''
     gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
     fields = [number_field('gpus', 'GPUs', 0, gpus, 0)] if gpus else []
-    return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in names})]
+    return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in await partitions()})]
 
 
 def number(title, value, least, most):

@@ -65,7 +65,7 @@ def stop(user):
     return {'done': True} if ended.returncode == 0 else {'error': ended.stderr[-300:]}
 
 
-def start(user, environment, cores, memory, hours, partition, gpus):
+def start(user, environment, cores, memory, hours, partition, gpus, node):
     # It may have been disabled since its login.
     try:
         pamela.check_account(user.pw_name, service=PAM)
@@ -76,6 +76,7 @@ def start(user, environment, cores, memory, hours, partition, gpus):
     environment = {name: str(value) for name, value in environment.items() if re.match('(JUPYTERHUB|JPY|MEM|CPU)_', name)}
     options = [f'--cpus-per-task={int(cores)}', f'--mem={int(memory)}G', f'--time={int(hours)}:00:00', f'--partition={partition}']
     options += [f'--gpus={int(gpus)}'] if gpus else []
+    options += [f'--nodelist={node}'] if node else []
     submitted = as_user(
         user, ['sbatch', f'--job-name={JOB}', '--nodes=1', '--ntasks=1', '--chdir=/', '--output=/dev/null', '--no-requeue', *options],
         environment, SCRIPT,
