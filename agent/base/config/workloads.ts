@@ -71,6 +71,10 @@ export const workloadsSchema = z.strictObject({
       share: most(64, 8).describe('notebooks that may share one core; 1 gives each its own'),
       hours: most(8760, 24).describe('maximum run time of a notebook, in hours'),
       idle: most(10_080, 120).describe('idle minutes after which a notebook stops'),
+      administrators: z
+        .boolean()
+        .default(false)
+        .describe('whether accounts with sudo may use notebooks; their password then gives root'),
       images: z
         .array(z.string().regex(/^[a-z0-9][\w./:@-]{0,254}$/, 'expected the name of a container image'))
         .max(50)

@@ -79,7 +79,12 @@ function section({ name, port, to }: Door, addresses: readonly string[], certifi
         'mode http',
         `bind ${where} transparent ssl crt ${certificate} alpn h2,http/1.1`,
         'option http-server-close',
-        'option forwardfor',
+        // No client chooses these. The hub's proxy appends itself to X-Forwarded-*, so the hub reads the last two.
+        'http-request del-header Forwarded',
+        'http-request set-header X-Forwarded-For %[src]',
+        'http-request set-header X-Forwarded-Proto https',
+        'http-request set-header X-Real-IP %[src]',
+        'http-request set-header X-Scheme https',
       ]
     : ['mode tcp', `bind ${where} transparent`, 'timeout client 1h', 'timeout server 1h'];
   return `\nlisten ${name}\n${[...lines, `server holder ${to} tcp-ut 10s`].map((line) => `  ${line}\n`).join('')}`;

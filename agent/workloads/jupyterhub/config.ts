@@ -19,7 +19,7 @@ interface HubInputs {
 
 /** JSON, which jupyterhub_config.py reads. */
 export function renderHubSettings({ address, stateFolder, selfArgv, settings, hasJobs }: HubInputs): string {
-  const { cores, memory, hours, idle, images } = settings;
+  const { cores, memory, hours, idle, images, administrators } = settings;
   const document = {
     address,
     port: JUPYTER.port,
@@ -29,6 +29,7 @@ export function renderHubSettings({ address, stateFolder, selfArgv, settings, ha
     proxy: [...selfArgv, 'notebook-proxy', '--'],
     limits: { cores, memory, hours },
     images,
+    administrators,
     hasJobs,
     idleSeconds: idle * 60,
   };

@@ -5,19 +5,24 @@ import hashlib
 import json
 import os
 import re
+import time
 from contextlib import closing
 from pathlib import Path
 
+from clusteros_attempts import Attempts
 from jupyterhub.auth import Authenticator
 from jupyterhub.handlers import BaseHandler
 from jupyterhub.utils import new_token
 from tornado import web
-from traitlets import Unicode
+from traitlets import Bool, Unicode
 
 HELPER = '/run/clusteros-notebooks.sock'
 ACCOUNT_SERVICE = '/run/clusteros-account.sock'
 # agent/cluster/accounts/login-link.ts
 LINK = 'clusteros-link-'
+TOO_MANY = 'Too many wrong passwords: wait five minutes, or ask your administrator for a new password or a login link'
+NO_ADMINISTRATORS = 'Accounts with sudo have no notebooks: use another account, or set workloads.jupyterhub.administrators'
+attempts = Attempts()
 
 
 async def ask_helper(**request):
@@ -47,8 +52,17 @@ def id_of(name):
     return record_of(name).get('uid')
 
 
+def attempt_of(handler, record):
+    """A new password starts a new count. The gateway passes on the client's address."""
+    return (record.get('uid'), record.get('clusterosLogouts')), handler.request.remote_ip
+
+
 class Accounts(Authenticator):
     folder = Unicode(config=True, help='Has the id, the logouts and the last used link of each account; it follows the hub')
+    administrators = Bool(config=True, help='Whether accounts with sudo may log in')
+
+    def admits(self, name):
+        return self.administrators or not os.path.exists(f'/etc/userdb/{name}:sudo.membership')
 
     def get_handlers(self, app):
         return [*super().get_handlers(app), ('/password', PasswordPage)]
@@ -61,8 +75,17 @@ class Accounts(Authenticator):
             return None
         link = hashlib.sha256(secret.encode()).hexdigest() if secret.startswith(LINK) else None
         request = {'do': 'link', 'digest': link} if link else {'do': 'login', 'password': secret}
+        account, address = attempt_of(handler, record)
+        # Nobody guesses a link.
+        if not link and not attempts.begin(account, address, time.monotonic()):
+            self.log.warning('Too many login attempts for %s from %s', name, address)
+            raise web.HTTPError(429, TOO_MANY)
         if not (await ask_helper(user=name, **request)).get('done') or record != record_of(name):
+            self.log.warning('Wrong password or link for %s from %s', name, address)
             return None
+        attempts.succeeded(account, address)
+        if not self.admits(name):
+            raise web.HTTPError(403, NO_ADMINISTRATORS)
         # Nothing is awaited from here on: of two requests with one link, one fails.
         file = f'{self.folder}/{name}.json'
         known = read(file)
@@ -78,7 +101,7 @@ class Accounts(Authenticator):
 
     async def refresh_user(self, user, handler=None):
         record = record_of(user.name)
-        return bool(record) and is_current(read(f'{self.folder}/{user.name}.json'), record)
+        return bool(record) and self.admits(user.name) and is_current(read(f'{self.folder}/{user.name}.json'), record)
 
 
 def is_current(known, record):
@@ -107,7 +130,13 @@ class PasswordPage(BaseHandler):
     @web.authenticated
     async def post(self):
         current, password, repeated = (self.get_argument(name, '', strip=False) for name in ('current', 'password', 'repeated'))
-        error = await set_password(self.current_user.name, current, password) if password == repeated else 'the passwords do not match'
+        name = self.current_user.name
+        if password != repeated:
+            error = 'the passwords do not match'
+        elif attempts.begin(*attempt_of(self, record_of(name)), time.monotonic()):
+            error = await set_password(name, current, password)
+        else:
+            error = TOO_MANY
         self.set_status(400 if error else 200)
         await self.show(error=error, changed=not error)
 

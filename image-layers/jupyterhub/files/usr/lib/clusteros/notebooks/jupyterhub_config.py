@@ -27,6 +27,7 @@ c.JupyterHub.cleanup_servers = False
 c.JupyterHub.authenticator_class = Accounts
 c.Authenticator.allow_all = True
 c.Accounts.folder = f'{state}/accounts'
+c.Accounts.administrators = settings['administrators']
 c.Authenticator.auth_refresh_age = 1
 c.Authenticator.refresh_pre_spawn = True
 c.JupyterHub.template_paths = [f'{os.path.dirname(__file__)}/pages']
