@@ -324,3 +324,16 @@ test('an import can be repeated: accounts that exist only join its groups', asyn
     ],
   );
 });
+
+test('an account with the name and id of a removed one repeats none of its logout counts', async (t) => {
+  const { add, change, accounts } = station(t);
+  const counts = [];
+  for (let round = 0; round < 3; round += 1) {
+    await add('anna', { uid: 3417 });
+    for (const act of ['disable', 'remove']) {
+      counts.push((await accounts()).users[0].logouts ?? 0);
+      await change({ act, name: 'anna' });
+    }
+  }
+  assert.equal(new Set(counts).size, 6, counts.join());
+});

@@ -133,7 +133,9 @@ async function add(deps: Deps, { name, keys, password, groups, uid, gid }: Reque
   await mayCreate(deps, name, { uid, gid });
   if (!groups.includes(ADMINS.name)) requirePlainAccount(name);
   const ids = await Promise.all(groups.map((group) => groupId(deps.store, group)));
-  const account = { keys: distinct(keys), password, groups: [...new Set(ids)] };
+  // A removed account may have had this name and id. Each of its logouts was a revision, so its browsers stay out.
+  const logouts = uid === undefined ? {} : { logouts: Number(await deps.store.revision()) };
+  const account = { keys: distinct(keys), password, groups: [...new Set(ids)], ...logouts };
   const id = await deps.store.add(name, account, { uid, gid });
   const isBare = keys.length === 0 && password === undefined;
   const note = `It has no SSH key yet: node-agent user key add ${name} FILE`;
