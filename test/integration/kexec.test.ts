@@ -125,6 +125,12 @@ test('a machine that runs Debian is installed over SSH', {
     );
   });
 
+  await step(t, 'no file of the seed stays on the root, below the mount of the state', async () => {
+    const hidden = 'mount --bind / /mnt && find /mnt/var/lib/clusteros -type f';
+    assert.equal(await machine.guest.must(['unshare', '--mount', 'sh', '-c', hidden], SLOWLY), '');
+    await machine.guest.must(['test', '-s', '/var/lib/clusteros/seed/meta-data'], SLOWLY);
+  });
+
   await step(t, 'a second run changes nothing; a node from another image needs --reinstall', async () => {
     assert.equal((await install()).outcome, 'unchanged');
     await machine.guest.must(
