@@ -1,0 +1,176 @@
+// needs: images, cpu 1.5, memory 5 GiB, deadlines, heavy
+/** What people meet on a cluster that they share, in containers with local home directories. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { holderOf } from '../cluster/leadership.ts';
+import { type Classroom, classroom, user } from '../cluster/notebooks/classroom.ts';
+import { hubSession } from '../cluster/notebooks/session.ts';
+import { allIdle } from '../cluster/slurm/cluster.ts';
+import { eventuallyHolds } from '../cluster/waits.ts';
+import { depth } from '../depth.ts';
+
+const PASSWORD = 'a long password';
+const LIMIT_MS = 120_000;
+const skip = depth('first jobs, mail, shared cores, wrong passwords and a shutdown', 6);
+
+describe('the first day of a shared cluster', { skip }, () => {
+  let room: Classroom;
+  const node = (number) => room.cluster.machine(`node${number}`);
+  const as = (name, command, input) =>
+    node(1).exec(['su', '-', name, '-c', command], { input, timeoutMs: LIMIT_MS });
+  const until = (what, check) => eventuallyHolds(what, check, { deadlineMs: LIMIT_MS, everyMs: 1_000 });
+  const queue = async (...options) => (await node(1).must(['squeue', '--noheader', ...options])).trim();
+  const add = (name, ...options) =>
+    node(1).must(['node-agent', 'user', 'add', name, '--password', ...options], { input: `${PASSWORD}\n` });
+  const cancel = async () => {
+    await node(1).must(['scancel', '--user=anna']);
+    await allIdle(room.cluster);
+  };
+
+  before(async () => {
+    room = await classroom('cosfirstday', '10.121');
+    await add('anna');
+  });
+  afterEach(cancel);
+  after(() => room?.end());
+
+  test('the first job of an account runs where it never logged in, and sbatch warns', async () => {
+    for (const words of [
+      ['add', 'first.last'],
+      ['remove', 'first.last', '--yes'],
+      ['add', 'first.last'],
+    ])
+      await user(node(1), ...words);
+    const { code, stderr } = await as('first.last', 'sbatch --wait -wnode2 -oout --wrap "stat -c %U:%a ."');
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /home directory is not shared/);
+    assert.equal(await node(2).readText('/home/first.last/out'), 'first.last:700\n');
+    for (const option of ['--parsable', '--quiet', '--chdir=/tmp'])
+      assert.equal((await as('anna', `sbatch ${option} --wrap true`)).stderr, '', option);
+    await user(node(1), 'remove', 'first.last', '--yes');
+    await user(node(1), 'add', 'first.last');
+    assert.equal(await node(2).readText('/home/first.last/out'), 'first.last:700\n', 'a used home stays');
+  });
+
+  test('no option of a job adds a line or a state to the log of ended jobs', async () => {
+    for (const option of ['account', 'wckey', 'chdir'])
+      assert.match((await as('anna', `sbatch --${option}='a\nb' --wrap true`)).stderr, /control character/);
+    await as('anna', "sbatch --hold -J 'lr=0.1 JobState=PENDING' --wrap true");
+    assert.match(await queue('--format=%j'), /^lr=0\.1 JobState\?PENDING$/m);
+  });
+
+  test('sbatch warns of mail without a relay, and a relay gets it', async () => {
+    const submit = (options) => as('anna', `sbatch -D/tmp --mail-type=END ${options} --wrap true`);
+    assert.match((await submit('--wait')).stderr, /sends no mail/);
+    const holder = await holderOf(room.cluster.machines, 'slurm-controller');
+    await holder.writeFile(
+      '/run/relay.py',
+      readFileSync(new URL('../cluster/slurm/relay.py', import.meta.url)),
+    );
+    await holder.must(['systemd-run', 'python3', '/run/relay.py', '2525', '/run/mails']);
+    await holder.writeFile(
+      '/etc/clusteros/node.yaml',
+      'mail: {relay: 127.0.0.1, port: 2525, from: lab@example.invalid}\n',
+    );
+    await until('slurmctld has it', async () =>
+      assert.match(await holder.must(['scontrol', 'show', 'config']), /job-mail/),
+    );
+    assert.equal((await submit('-J first')).stderr, '');
+    await submit("-J 'größer =?utf-8?q?=0ABcc:_x?=' --mail-user=a@b.invalid,ben");
+    await until('both arrive', async () => {
+      const mails = await holder.readText('/run/mails');
+      const recipients = [...mails.matchAll(/^rcpt to:<(.*)>/gim)].map(([, address]) => address);
+      assert.deepEqual(recipients.sort(), ['a@b.invalid', 'anna@example.invalid', 'ben@example.invalid']);
+      assert.match(mails, /^Subject: Slurm Job_id=\d+ Name=first Ended/m);
+      assert.doesNotMatch(mails, /^Bcc/m);
+    });
+  });
+
+  test('notebooks share cores with each other, and a node with other jobs', async () => {
+    const cores = Number(await node(1).must(['sinfo', '-h', '-pall', '-nnode2', '-o%c']));
+    const submit = (options) => as('anna', `sbatch -wnode2 --mem=20M ${options} --wrap 'sleep 600'`);
+    const runs = (partition, count) =>
+      until(`${count} run`, async () =>
+        assert.deepEqual(
+          (await queue('-tR', `-p${partition}`, '-o%P')).split('\n'),
+          Array(count).fill(partition),
+        ),
+      );
+    await submit('');
+    await runs('all', 1);
+    await submit(`-pnotebooks --array=0-${cores}`);
+    await runs('notebooks', cores + 1);
+    const shown = await node(1).must(['scontrol', '--details', '--oneliner', 'show', 'jobs']);
+    const used = [...shown.matchAll(/JobState=RUNNING .* Partition=(\w+) .* CPU_IDs=(\S+)/g)];
+    const [, , reserved] = used.find(([, partition]) => partition === 'all');
+    assert.equal(used.filter(([, , core]) => core === reserved).length, 1, shown);
+    await submit(`-c${cores} -Jlate`);
+    await until('other jobs share no core', async () =>
+      assert.equal(await queue('-nlate', '-o%r'), 'Resources'),
+    );
+    await cancel();
+    assert.equal(
+      Number((await as('anna', 'srun -wnode2 --exclusive printenv SLURM_CPUS_ON_NODE')).stdout),
+      cores,
+    );
+  });
+
+  test('the form says that homes are local, and offers the node of the last notebook', async (t) => {
+    const hub = hubSession(t, room);
+    assert.match(await hub.logIn('anna', PASSWORD), /^set-cookie: jupyterhub-hub-login=.*; Secure/im);
+    assert.match(await hub.get('/hub/spawn'), /not shared/);
+    await hub.submit('/hub/spawn', { memory: 1, node: 'node3' });
+    await until('it is ready', async () =>
+      assert.match(await hub.get('/hub/spawn-pending/anna'), /^location: .*\/user\/anna/im),
+    );
+    assert.equal(await queue('--user=anna', '--format=%P %N'), 'notebooks node3');
+    await cancel();
+    await until('the form is back', async () =>
+      assert.match(await hub.get('/hub/spawn'), /id="node"><option value="node3">/),
+    );
+  });
+
+  test('the hub limits wrong passwords, logs their address, and refuses administrators', async (t) => {
+    await add('ben');
+    const logIn = (name, password) => hubSession(t, room, ['X-Real-IP: 192.0.2.7']).logIn(name, password);
+    const answers = await Promise.all(Array.from({ length: 12 }, () => logIn('ben', 'wrong')));
+    assert.equal(answers.filter((answer) => /^HTTP\S+ 429/.test(answer)).length, 2);
+    assert.match(await logIn('ben', PASSWORD), /Too many wrong passwords/);
+    assert.match(await logIn('anna', PASSWORD), /^HTTP\S+ 302/);
+    const link = await user(node(1), 'login-link', 'ben');
+    assert.match(await logIn('ben', link.replace(/.*:/, '')), /^HTTP\S+ 302/);
+    const holder = await holderOf(room.cluster.machines, 'jupyterhub');
+    assert.match(
+      await holder.must(['journalctl', '-uclusteros-role-jupyterhub']),
+      /for ben from 10\.121\.0\.1$/m,
+    );
+
+    const earlier = hubSession(t, room);
+    await earlier.logIn('ben', PASSWORD);
+    assert.match(await earlier.get('/hub/home'), /^HTTP\S+ 200/);
+    await user(node(1), 'group', 'add', 'sudo', 'ben');
+    assert.match(await logIn('ben', PASSWORD), /Accounts with sudo/);
+    await until('his browser is out', async () =>
+      assert.match(await earlier.get('/hub/home'), /^location: \/hub\/login/im),
+    );
+  });
+
+  test('a shutdown lets scripts and tasks save their work, and counts no job as completed', async () => {
+    const holder = await holderOf(room.cluster.machines, 'slurm-controller');
+    const worker = holder === node(2) ? node(3) : node(2);
+    await worker.writeFile('/etc/clusteros/node.yaml', 'shutdown: {wait: 1}\n');
+    const work = (name) =>
+      `trap "sleep 3; echo saved >${name}; wait; exit 0" TERM; : >${name}; sleep 900 & wait`;
+    const script = `#!/bin/bash\nsrun bash -c '${work('task')}' &\n${work('script')}\n`;
+    const job = (await as('anna', `sbatch --parsable -w${worker.name}`, script)).stdout.trim();
+    await until(
+      'it runs',
+      async () => void (await worker.must(['ls', '/home/anna/task', '/home/anna/script'])),
+    );
+    await worker.restart();
+    assert.equal(await worker.must(['cat', '/home/anna/task', '/home/anna/script']), 'saved\nsaved\n');
+    assert.equal(await queue('--states=all', `--jobs=${job}`, '--format=%T'), 'NODE_FAIL');
+    await allIdle(room.cluster);
+  });
+});
