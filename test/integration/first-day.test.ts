@@ -12,7 +12,7 @@ import { depth } from '../depth.ts';
 
 const PASSWORD = 'a long password';
 const LIMIT_MS = 120_000;
-const skip = depth('first jobs, mail, shared cores, wrong passwords and a shutdown', 6);
+const skip = depth('first jobs, mail, wrong passwords and a shutdown', 6);
 
 describe('the first day of a shared cluster', { skip }, () => {
   let room: Classroom;
@@ -82,38 +82,9 @@ describe('the first day of a shared cluster', { skip }, () => {
       const mails = await holder.readText('/run/mails');
       const recipients = [...mails.matchAll(/^rcpt to:<(.*)>/gim)].map(([, address]) => address);
       assert.deepEqual(recipients.sort(), ['a@b.invalid', 'anna@example.invalid', 'ben@example.invalid']);
-      assert.match(mails, /^Subject: Slurm Job_id=\d+ Name=first Ended/m);
+      assert.match(mails, /^Subject:\s+Slurm Job_id=\d+ Name=first Ended/m);
       assert.doesNotMatch(mails, /^Bcc/m);
     });
-  });
-
-  test('notebooks share cores with each other, and a node with other jobs', async () => {
-    const cores = Number(await node(1).must(['sinfo', '-h', '-pall', '-nnode2', '-o%c']));
-    const submit = (options) => as('anna', `sbatch -wnode2 --mem=20M ${options} --wrap 'sleep 600'`);
-    const runs = (partition, count) =>
-      until(`${count} run`, async () =>
-        assert.deepEqual(
-          (await queue('-tR', `-p${partition}`, '-o%P')).split('\n'),
-          Array(count).fill(partition),
-        ),
-      );
-    await submit('');
-    await runs('all', 1);
-    await submit(`-pnotebooks --array=0-${cores}`);
-    await runs('notebooks', cores + 1);
-    const shown = await node(1).must(['scontrol', '--details', '--oneliner', 'show', 'jobs']);
-    const used = [...shown.matchAll(/JobState=RUNNING .* Partition=(\w+) .* CPU_IDs=(\S+)/g)];
-    const [, , reserved] = used.find(([, partition]) => partition === 'all');
-    assert.equal(used.filter(([, , core]) => core === reserved).length, 1, shown);
-    await submit(`-c${cores} -Jlate`);
-    await until('other jobs share no core', async () =>
-      assert.equal(await queue('-nlate', '-o%r'), 'Resources'),
-    );
-    await cancel();
-    assert.equal(
-      Number((await as('anna', 'srun -wnode2 --exclusive printenv SLURM_CPUS_ON_NODE')).stdout),
-      cores,
-    );
   });
 
   test('the form says that homes are local, and offers the node of the last notebook', async (t) => {
@@ -124,7 +95,7 @@ describe('the first day of a shared cluster', { skip }, () => {
     await until('it is ready', async () =>
       assert.match(await hub.get('/hub/spawn-pending/anna'), /^location: .*\/user\/anna/im),
     );
-    assert.equal(await queue('--user=anna', '--format=%P %N'), 'notebooks node3');
+    assert.equal(await queue('--user=anna', '--format=%P %N'), 'all node3');
     await cancel();
     await until('the form is back', async () =>
       assert.match(await hub.get('/hub/spawn'), /id="node"><option value="node3">/),

@@ -68,7 +68,6 @@ export const workloadsSchema = z.strictObject({
       ...role,
       cores: most(1024, 4).describe('maximum CPU cores per notebook'),
       memory: most(4096, 8).describe('maximum memory per notebook, in GiB'),
-      share: most(64, 8).describe('notebooks that may share one core; 1 gives each its own'),
       hours: most(8760, 24).describe('maximum run time of a notebook, in hours'),
       idle: most(10_080, 120).describe('idle minutes after which a notebook stops'),
       administrators: z

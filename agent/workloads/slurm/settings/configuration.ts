@@ -20,7 +20,6 @@ import {
   wordsFor,
 } from './additions.ts';
 import { mailWish, writeMailFiles } from './mail.ts';
-import { SHARES_CORES, withNotebooks } from './notebooks.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
@@ -96,9 +95,9 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       await files.writeVolatile(configFile(paths), render(context, taken), 0o640);
     },
     async follow(context) {
-      const { partitions, extra: lines } = wishOf(context);
+      const { partitions, extra: lines } = settingsOf(context)?.workloads[CONTROLLER] ?? NOTHING;
       const accounting = accountingWish(context, taken);
-      const extra = [...accounting, ...lines];
+      const extra = [...accounting, ...mailWish(settingsOf(context)), ...lines];
       await writeMailFiles(configFolder(context.paths), settingsOf(context), extra);
       if (isSame({ partitions, extra }, taken)) {
         refused = [];
@@ -137,15 +136,6 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
     conditions: () => refused.map(conditionOf),
     triedAtMs: () => triedAtMs,
   };
-}
-
-/** What the settings add, whoever holds which role. */
-function wishOf(context: RoleContext): Additions {
-  const settings = settingsOf(context);
-  if (settings === undefined) return NOTHING;
-  const { [CONTROLLER]: own, jupyterhub } = settings.workloads;
-  const share = files.markOf(SHARES_CORES) === undefined ? 1 : jupyterhub.share;
-  return { partitions: own.partitions, extra: [...mailWish(settings), ...withNotebooks(own, share)] };
 }
 
 function isSame(one: Additions, other: Additions | undefined): boolean {

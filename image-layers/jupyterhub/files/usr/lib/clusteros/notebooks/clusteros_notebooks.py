@@ -13,8 +13,6 @@ from traitlets import Bool, Dict, List, default
 JOB = 'jupyter-notebook'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
 PORTS = range(32768, 61000)
-# Its jobs share cores: agent/workloads/slurm/settings/notebooks.ts.
-SHARING = 'notebooks'
 TITLES = {'cores': 'Processor cores', 'memory': 'Memory in GiB', 'hours': 'Ends after hours'}
 USUAL = {'cores': 1, 'memory': 2, 'hours': 8}
 
@@ -47,7 +45,6 @@ class Job:
         self.notebook, self.user = notebook, notebook.user.name
 
     async def create(self, chosen):
-        chosen = {**chosen, 'partition': chosen['partition'] or (await partitions())[0]}
         answer = await ask_helper(do='start', user=self.user, environment=self.notebook.get_env(), **chosen)
         if not answer.get('done'):
             raise Refused(answer.get('error', 'SLURM does not answer: try again in a minute'))
@@ -121,12 +118,12 @@ class Notebook(Spawner):
         self.chosen = {
             name: number(TITLES[name], options.get(name, self.usual(name)), 1, most) for name, most in self.limits.items()
         }
-        image, partition = options.get('image'), str(options.get('partition', ''))
+        image, partition = options.get('image'), str(options.get('partition', 'all'))
         gpus = number('GPUs', options.get('gpus', 0), 0, 64)
         node = str(options.get('node', ''))
         if not re.fullmatch(r'[a-z0-9-]{0,63}', node):
             raise Refused('Node: expected one of the list')
-        if not re.fullmatch(r'[\w.-]{0,64}', partition):
+        if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
             raise Refused('Partition: expected one of the list')
         if not (self.has_jobs or self.images):
             raise Refused('There is no container image for notebooks: ask your administrator')
@@ -173,12 +170,6 @@ class Notebook(Spawner):
         raise Refused('The notebook cannot be stopped now: it ends later, when it is idle')
 
 
-async def partitions():
-    """The usual one first."""
-    names = set((await slurm('sinfo', '--noheader', '--format=%R') or 'all').split())
-    return sorted(names, key=lambda name: (name != SHARING, name != 'all', name))
-
-
 async def node_field(last):
     names = sorted(set((await slurm('sinfo', '--noheader', '--Node', '--format=%N') or last).split()))
     first = {last: f'{last}, which has the files of your last notebook'} if last in names else {}
@@ -186,10 +177,11 @@ async def node_field(last):
 
 
 async def job_fields():
-    shown = await slurm('sinfo', '--noheader', '--format=%G') or ''
+    shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
+    names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
     gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
     fields = [number_field('gpus', 'GPUs', 0, gpus, 0)] if gpus else []
-    return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in await partitions()})]
+    return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in names})]
 
 
 def number(title, value, least, most):
