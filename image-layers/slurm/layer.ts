@@ -7,7 +7,7 @@ export const slurm = defineLayer(new URL('./files', import.meta.url), {
   // Its SLURM (22.05) supports neither a controller under systemd nor dynamic nodes as this one does.
   notOn: ['debian-12'],
   packages: {
-    all: ['munge', 'python3', 'slurm-client', 'slurmctld', 'slurmd'],
+    all: ['munge', 'slurm-client', 'slurmctld', 'slurmd'],
     // Its plugins open this library, and the package does not ask for it.
     'ubuntu-24.04': ['libpmix2t64'],
   },

@@ -133,10 +133,14 @@ test('a node confirms a new account after its home directory, and reports a miss
   put('state/identity.json', '{}');
   const confirmed = [];
   let accounts = { ...ACCOUNTS, users: [], revision: '1' };
-  const part = createAccounts({ ...paths, systemAccounts: [] }, { list: async () => [] }, async () => {
-    confirmed.push(part.hasWritten(accounts.revision));
-    return confirmed.length > 1;
-  });
+  const part = createAccounts(
+    { ...paths, systemAccounts: [] },
+    { list: async () => [], end: async () => {} },
+    async () => {
+      confirmed.push(part.hasWritten(accounts.revision));
+      return confirmed.length > 1;
+    },
+  );
   const get = (name) => (name === 'registry' ? { accounts } : { settings: { settings: DEFAULT_SETTINGS } });
   const pass = async () => (await part.controller.reconcile({ get })).conditions.map(({ code }) => code);
   assert.deepEqual(await pass(), []);

@@ -63,7 +63,7 @@ export function gossipService(deps: GossipDeps): GossipService {
     nudge();
   };
   const { slack = () => 1 } = deps;
-  const supervisor = createSupervisor(serf, session, deps.log, slack);
+  const supervisor = createSupervisor(serf, session, { log: deps.log, slack });
   const joiner = createJoiner(deps.log, lookAgain);
   let endpoint: Endpoint | undefined;
 

@@ -46,12 +46,12 @@ const STOP_MS = 5_000;
 /** A Serf answers within milliseconds; what else has the port may say nothing at all. */
 const ORPHAN_MS = 1_000;
 
-export function createSupervisor(
-  serf: SerfProcess,
-  session: Session,
-  log: Log,
-  slack: () => number,
-): Supervisor {
+interface Deps {
+  readonly log: Log;
+  readonly slack: () => number;
+}
+
+export function createSupervisor(serf: SerfProcess, session: Session, { log, slack }: Deps): Supervisor {
   let restart = NO_FAILURES;
   let leaving = false;
   let starts = 0;
