@@ -70,7 +70,8 @@ test('the table of ports has every port setting with its default', () => {
   const ports = settingFields().filter(({ path }) => path.at(-1)?.endsWith('port'));
   assert.deepEqual(
     ports.map(({ path }) => path.join('.')).sort(),
-    PORT_SETTINGS.map(({ path }) => path.join('.')).sort(),
+    // No node listens on the port of the mail relay.
+    [...PORT_SETTINGS.map(({ path }) => path.join('.')), 'mail.port'].sort(),
   );
   for (const { path, port } of PORT_SETTINGS) assert.equal(valueAt(DEFAULT_SETTINGS, path), port);
 });

@@ -13,7 +13,7 @@ export const SLURM_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   sacctmgr: words('immediate noheader parsable2'),
   sbatch: words(`
     account array begin chdir comment constraint cpus-per-gpu cpus-per-task dependency error exclude exclusive gid gpus
-    gres hold input job-name licenses mail-user mem mem-per-cpu mem-per-gpu nice no-requeue nodelist nodes ntasks
+    gres hold input job-name licenses mail-type mail-user mem mem-per-cpu mem-per-gpu nice no-requeue nodelist nodes ntasks
     ntasks-per-node output parsable partition propagate qos requeue reservation time time-min tres-per-task uid wckey`),
   scancel: words('name quiet state user'),
   scontrol: words('oneliner'),
