@@ -23,7 +23,7 @@ export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
       leader: true,
       timeoutMs: limitMs,
     });
-  const failover = createFailover(options.endpoints, callMs, linearizable);
+  const failover = createFailover(options.endpoints, callMs, linearizable, options.suspects);
 
   const call = <T>(kind: 'read' | 'write', path: string, body: unknown, parse: Parse<T>, extra = LEADER) =>
     failover.run(kind, (endpoint, limitMs) =>

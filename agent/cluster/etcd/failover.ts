@@ -14,6 +14,8 @@ export interface Failover {
   ranked(): string[];
   failed(endpoint: string): void;
   worked(endpoint: string): void;
+  /** Whether its last call failed, and that of another endpoint did not. */
+  isSuspect(endpoint: string): boolean;
 }
 
 /** Between two rounds over all endpoints while there is no leader. */
@@ -27,6 +29,7 @@ export function createFailover(
   endpoints: () => readonly string[],
   callMs: () => number,
   probe: (endpoint: string, timeoutMs: number) => Promise<unknown>,
+  suspects: Set<string> = new Set(),
 ): Failover {
   const failures = new Map<string, number>();
   const successes = new Map<string, number>();
@@ -39,8 +42,13 @@ export function createFailover(
         for (const known of [...times.keys()]) if (!listed.includes(known)) times.delete(known);
       return rank(listed, failures, clock.monotonicMs());
     },
-    failed: (endpoint) => failures.set(endpoint, clock.monotonicMs()),
+    isSuspect: (endpoint) => suspects.has(endpoint) && endpoints().some((other) => !suspects.has(other)),
+    failed: (endpoint) => {
+      suspects.add(endpoint);
+      failures.set(endpoint, clock.monotonicMs());
+    },
     worked: (endpoint) => {
+      suspects.delete(endpoint);
       failures.delete(endpoint);
       successes.set(endpoint, clock.monotonicMs());
     },

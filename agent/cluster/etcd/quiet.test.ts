@@ -72,3 +72,35 @@ test('a watch that is stopped during its first read opens no stream', async (t) 
   await Array.fromAsync(client.watch('k', {}, stop.signal));
   assert.deepEqual(asked, ['/v3/kv/range']);
 });
+
+test('a watch leaves a member that failed another client, before it would ask itself', async (t) => {
+  const header = { cluster_id: '1', member_id: '1', revision: '5' };
+  const stop = new AbortController();
+  const opened = Promise.withResolvers();
+  const asked = [];
+  const member = async (name) => {
+    const server = http.createServer((request, response) => {
+      asked.push(`${name} ${request.url}`);
+      if (request.url === '/v3/watch') {
+        response.write(`${JSON.stringify({ result: { header, created: true } })}\n`);
+        if (name === 'dead') opened.resolve();
+        else stop.abort();
+      } else if (name === 'alive') response.end(JSON.stringify({ header }));
+    });
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+    return `http://127.0.0.1:${server.address().port}`;
+  };
+  const endpoints = [await member('dead'), await member('alive')];
+  const options = { endpoints: () => endpoints, tls: () => undefined, suspects: new Set(), timeoutMs: 2_000 };
+  const [watcher, caller] = [createEtcdClient(options), createEtcdClient(options)];
+  for (const client of [watcher, caller]) t.after(() => client.close());
+  const watching = Array.fromAsync(watcher.watch('k', { fromRevision: '5' }, stop.signal));
+  await opened.promise;
+  await caller.range('k');
+  await watching;
+  assert.deepEqual(
+    asked.filter((call) => call.startsWith('dead')),
+    ['dead /v3/watch', 'dead /v3/kv/range'],
+  );
+});

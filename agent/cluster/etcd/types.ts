@@ -178,6 +178,8 @@ export interface EtcdClientOptions {
   readonly timeoutMs?: Limit;
   /** When it says one (decimal), answers of another cluster are refused as `etcd.rejected`. */
   readonly clusterId?: () => string | undefined;
+  /** Endpoints whose last call failed. Clients that share the set move their watches as soon as one of them notices. */
+  readonly suspects?: Set<string> | undefined;
 }
 
 type EtcdErrorCode =

@@ -124,9 +124,9 @@ function valuesNow({ transport, failover }: Access, key: string, prefix: boolean
   );
 }
 
-/** Ends the connection when the watch is silent although there are changes. */
+/** Ends the connection when the watch is silent although there are changes, or when other calls fail at its member. */
 function guardQuiet(
-  { transport, callMs }: Access,
+  { transport, callMs, failover }: Access,
   endpoint: string,
   key: string,
   prefix: boolean,
@@ -135,10 +135,12 @@ function guardQuiet(
   let seen = 0n;
   let heardMs = clock.monotonicMs();
   let held = false;
+  let isOpen = false;
   /** The newest change that the member knew at the last look; the watch has until the next look to bring it. */
   let due = 0n;
   let looking = false;
   const look = async () => {
+    if (isOpen && failover.isSuspect(endpoint)) return connection.abort();
     if (looking || held || clock.monotonicMs() - heardMs < QUIET_MS) return;
     looking = true;
     try {
@@ -159,6 +161,7 @@ function guardQuiet(
   const end = clock.aboutEvery(1_000, () => void look());
   return {
     heard: (revision: bigint | undefined) => {
+      isOpen = true;
       held = false;
       heardMs = clock.monotonicMs();
       if (revision !== undefined) seen = revision;
