@@ -17,6 +17,7 @@ import { RESTART_SIGNAL } from '../agent/runtime/roles/handover.ts';
 import { ANNOUNCE } from '../agent/workloads/gateway/lan-address.ts';
 import { BALANCE_TABLE } from '../agent/workloads/k3s/config.ts';
 import { JOB_LOGINS, PORTS } from '../agent/workloads/slurm/config.ts';
+import { SHUTS_DOWN } from '../agent/workloads/slurm/node-state.ts';
 import { CLOUD_SEED, FOLLOW_USER_DATA, USER_DATA_APPLIED } from '../firstboot/cloud-config.ts';
 import { AGENT_PATH } from './agent/layer.ts';
 import { KEPT_FOLDERS, STATE_MOUNT, STATE_TABLE } from './base/state.ts';
@@ -78,6 +79,7 @@ const SHARED: readonly (readonly [text: string, files: string])[] = [
   [`chgrp ${SYSTEM_GROUPS[1].name} `, 'start'],
   [`min_v4 = ${FIRST_PORT}\n`, 'openmpi-mca-params.conf'],
   [`range_v4 = ${LAST_PORT - FIRST_PORT + 1}\n`, 'openmpi-mca-params.conf'],
+  [`reason='${SHUTS_DOWN}'`, 'end-jobs'],
   [`exec >${NVIDIA_REPORT} `, 'start-nvidia'],
 ];
 

@@ -1,8 +1,8 @@
 import { DEFAULT_SETTINGS } from '../../agent/base/config/settings.ts';
 import { defineLayer } from '../folder.ts';
 
-/** The time that a node gets to shut down: it waits for its jobs first, and systemd then gives its units 90 s. */
-export const STOP_SECONDS = DEFAULT_SETTINGS.shutdown.wait + 90;
+/** The time that a node gets to shut down: it waits for its jobs, gives them 30 s (KillWait), and its units 90 s. */
+export const STOP_SECONDS = DEFAULT_SETTINGS.shutdown.wait + 30 + 90;
 
 /**
  * What moves from node to node with its lease. None of it outlives that lease.

@@ -63,6 +63,7 @@ describe('the first day of a shared cluster', { skip }, () => {
   test('sbatch warns of mail without a relay, and a relay gets it', async () => {
     const submit = (options) => as('anna', `sbatch -D/tmp --mail-type=END ${options} --wrap true`);
     assert.match((await submit('--wait')).stderr, /sends no mail/);
+    assert.equal((await submit('--wait --parsable')).stderr, '');
     const holder = await holderOf(room.cluster.machines, 'slurm-controller');
     await holder.writeFile(
       '/run/relay.py',

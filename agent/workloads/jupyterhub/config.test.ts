@@ -20,7 +20,9 @@ test('the hub gets every setting that its configuration reads', () => {
   assert.deepEqual(document.proxy, ['/usr/local/bin/node-agent', 'notebook-proxy', '--']);
   assert.deepEqual(document.limits, { cores: 4, memory: 8, hours: 24 });
   assert.equal(document.idleSeconds, 7200);
-  const read = [...text('jupyterhub_config.py').matchAll(/settings\['(\w+)'\]/g)].map(([, name]) => name);
+  const read = [...text('jupyterhub_config.py').matchAll(/\bsettings(?:\[|\.get\()'(\w+)'/g)].map(
+    ([, name]) => name,
+  );
   assert.deepEqual(new Set(read), new Set(Object.keys(document)));
 });
 

@@ -68,11 +68,7 @@ const NICE_OFFSET = 0x8000_0000;
  * The plugin that slurmctld asks about each job. A value that nobody set is NO_VAL (slurm.h), which is
  * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`.
  */
-export const jobSubmitPlugin = ({
-  sendsMail,
-}: {
-  readonly sendsMail: boolean;
-}): string => `-- Written by node-agent: keeps in each batch job what it was submitted with.
+export const JOB_SUBMIT_PLUGIN = `-- Written by node-agent: keeps in each batch job what it was submitted with.
 local FIELDS = { ${[...Object.keys(OPTIONS), ...NODES, ARRAY, PART].map((name) => `"${name}"`).join(', ')} }
 local UNSET = { ["65534"] = true, ["4294967294"] = true, ["18446744073709551614"] = true, ["1.844674407371e+19"] = true }
 
@@ -96,9 +92,6 @@ end
 
 function slurm_job_submit(desc, parts, uid)
   if not plain(desc) then return slurm.ERROR end
-  if desc.mail_type ~= 0 and not ${sendsMail} then
-    slurm.log_user("this cluster sends no mail: ask your administrator to set mail.relay")
-  end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end

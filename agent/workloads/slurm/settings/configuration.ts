@@ -8,6 +8,7 @@ import { clusterNameOf } from '../cluster-name.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
+import { JOB_SUBMIT_PLUGIN } from '../submission.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
 import {
   type Additions,
@@ -19,7 +20,7 @@ import {
   withUsed,
   wordsFor,
 } from './additions.ts';
-import { mailWish, writeMailFiles } from './mail.ts';
+import { mailWish, writeRelay } from './mail.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
@@ -80,13 +81,14 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
       await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
+      await files.writeVolatile(path.join(folder, 'job_submit.lua'), JOB_SUBMIT_PLUGIN, 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
       await files.writeVolatile(path.join(folder, 'gres.conf'), gres, 0o640);
       const record = (await readRecord(fileOf(context), TAKEN_BYTES, additionsSchema)) ?? NOTHING;
       const before = await startable(record, stateFolder(context));
-      await writeMailFiles(folder, settingsOf(context), before.extra);
+      await writeRelay(folder, settingsOf(context));
       if (accountingWish(context, before).length > 0)
         await agreeOnNumber(clusterNameOf(context), stateFolder(context));
       // This node may have another version of SLURM than the last holder.
@@ -98,7 +100,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const { partitions, extra: lines } = settingsOf(context)?.workloads[CONTROLLER] ?? NOTHING;
       const accounting = accountingWish(context, taken);
       const extra = [...accounting, ...mailWish(settingsOf(context)), ...lines];
-      await writeMailFiles(configFolder(context.paths), settingsOf(context), extra);
+      await writeRelay(configFolder(context.paths), settingsOf(context));
       if (isSame({ partitions, extra }, taken)) {
         refused = [];
         return;

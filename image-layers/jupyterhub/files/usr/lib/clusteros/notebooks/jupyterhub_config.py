@@ -27,7 +27,8 @@ c.JupyterHub.cleanup_servers = False
 c.JupyterHub.authenticator_class = Accounts
 c.Authenticator.allow_all = True
 c.Accounts.folder = f'{state}/accounts'
-c.Accounts.administrators = settings['administrators']
+# An older agent lacks this setting.
+c.Accounts.administrators = settings.get('administrators', False)
 c.Authenticator.auth_refresh_age = 1
 c.Authenticator.refresh_pre_spawn = True
 c.JupyterHub.template_paths = [f'{os.path.dirname(__file__)}/pages']
