@@ -57,7 +57,7 @@ const SHARED: readonly (readonly [text: string, files: string])[] = [
     'mount-home home-answers home-session account-keys make-home-store keep-homes make-homes freeze-homes',
   ],
   [` ${BACKUP_MARK} `, 'keep-homes check-homes'],
-  [`"service":"${SERVICE}"`, 'is-account'],
+  [`"service":"${SERVICE}"`, 'is-account gather-homes'],
   [`'${SERVICE}'`, 'notebook_helper.py'],
   [pathsFrom({}).accountSocket, 'clusteros-account.socket clusteros_logins.py'],
   [`POST ${OWN_ACCOUNT_PATH} `, 'clusteros_logins.py'],

@@ -37,6 +37,8 @@ interface Entry {
   readonly layer: Layer;
   /** The key below `layers:` in a definition that enables it. Without one it is always present. */
   readonly option?: string;
+  /** An image has it while its option is unset; an adopted machine may have an NFS server of its own. */
+  readonly unlessRefused?: true;
   /** Default: all. */
   readonly targets?: readonly Target[];
   /** An adopted machine does not get it: it keeps its own boot chain, name services and logins. */
@@ -66,7 +68,7 @@ const LAYERS = [
   { layer: accounting, option: 'accounting' },
   { layer: mpi, option: 'mpi' },
   { layer: k3s, option: 'k3s' },
-  { layer: home, option: 'home' },
+  { layer: home, option: 'home', unlessRefused: true },
   // The environment of notebooks is made inside an image.
   { layer: jupyterhub, option: 'jupyterhub', imageOnly: true },
   { layer: jobLogins, option: 'job_logins', imageOnly: true },
@@ -75,7 +77,7 @@ const LAYERS = [
 ] as const satisfies readonly Entry[];
 
 type Option = Extract<(typeof LAYERS)[number], { option: string }>['option'];
-type Wanted = Readonly<Partial<Record<Option, boolean>>>;
+type Wanted = Readonly<Partial<Record<Option, boolean | undefined>>>;
 
 export const ALL_LAYERS: readonly Layer[] = LAYERS.map(({ layer }) => layer);
 
@@ -89,7 +91,7 @@ export function adoptedLayers(wanted: Wanted, base: BaseName): readonly Layer[] 
   return [
     { ...own, files: [], links: [], units: [], removes: [] },
     ...entriesFor('qcow2', wanted, base)
-      .filter(({ imageOnly }) => !imageOnly)
+      .filter(({ imageOnly, option }) => !imageOnly && (option === undefined || wanted[option]))
       .map(({ layer }) => ({
         ...layer,
         files: layer.files.filter(({ path }) => !LEFT_TO_HOST.includes(path)),
@@ -97,11 +99,15 @@ export function adoptedLayers(wanted: Wanted, base: BaseName): readonly Layer[] 
   ];
 }
 
-function entriesFor(target: Target, wanted: Wanted, base: BaseName): Entry[] {
+function entriesFor(
+  target: Target,
+  wanted: Wanted,
+  base: BaseName,
+): (Entry & { readonly option?: Option })[] {
   const entries: readonly (Entry & { readonly option?: Option })[] = LAYERS;
   return entries.filter(
-    ({ layer, option, targets }) =>
-      (option === undefined || wanted[option]) &&
+    ({ layer, option, targets, unlessRefused }) =>
+      (option === undefined || (wanted[option] ?? unlessRefused)) &&
       (targets?.includes(target) ?? true) &&
       !layer.notOn?.includes(base),
   );

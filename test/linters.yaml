@@ -13,7 +13,6 @@ shellcheck:
       - image-layers/base/files/usr/lib/clusteros/mount-seed
       - image-layers/base/files/usr/lib/clusteros/mount-state
       - image-layers/base/files/usr/lib/clusteros/restore-identity
-      - image-layers/home/files/usr/lib/clusteros/check-homes
       - image-layers/k3s/files/usr/lib/clusteros/k3s/clean-up
   - why: the brackets are text, as findmnt prints a bind mount; MEDIUM comes from a sourced file
     codes: [SC1087, SC2153]

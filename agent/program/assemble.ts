@@ -248,7 +248,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     createTime({ paths, isHalted: () => halted() !== undefined }),
     consensus.controller,
     createRegistry({ client, log }),
-    createFirstAccounts({ etcd: client, systemAccounts: paths.systemAccounts, log }),
+    createFirstAccounts({ ...services, etcd: client, systemAccounts: paths.systemAccounts, log }),
     accounts.controller,
     roles,
     every,

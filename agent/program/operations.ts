@@ -40,6 +40,11 @@ export function startServices(context: ServiceContext): Required<ServiceHooks> &
     async retireNode(name) {
       for (const { own } of started) await own.retireNode?.(name);
     },
+    async placeHomes() {
+      for (const { own } of started) await own.placeHomes?.();
+    },
+    awaitHome: async (account) =>
+      (await Promise.all(started.map(({ own }) => own.awaitHome?.(account) ?? []))).flat(),
     async changeJobsOf(user, act) {
       let changed = 0;
       for (const { own } of started) changed += (await own.changeJobsOf?.(user, act)) ?? 0;

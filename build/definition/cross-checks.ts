@@ -76,7 +76,7 @@ function homeMistakes(document: unknown): Mistake[] {
   const isSet = [['server'], ['mount', 'source']].some((rest) =>
     Boolean(valueAt(document, [...path, ...rest])),
   );
-  if (!isSet || valueAt(document, ['layers', 'home']) === true) return [];
+  if (!isSet || valueAt(document, ['layers', 'home']) !== false) return [];
   return [{ path, text: 'requires layers.home' }];
 }
 

@@ -202,7 +202,7 @@ function hasProgramOf(
   workload: string,
   { slurm, accounting, k3s, home, jupyterhub }: Definition['layers'],
 ): boolean {
-  if (workload === 'home') return home;
+  if (workload === 'home') return home ?? true;
   if (workload === 'jupyterhub') return slurm && jupyterhub;
   if (workload.startsWith('k3s-')) return k3s;
   if (workload === 'slurm-accounting') return slurm && accounting;

@@ -168,7 +168,12 @@ const definition = {
       accounting: z.boolean().default(false).describe('slurmdbd and MariaDB: sacct, fair share and limits.'),
       mpi: z.boolean().default(false).describe('Open MPI, MPICH and compilers on every node.'),
       k3s: z.boolean().default(false).describe('Kubernetes (k3s), downloaded at build time.'),
-      home: z.boolean().default(false).describe('NFS: home directories that all nodes share.'),
+      home: z
+        .boolean()
+        .optional()
+        .describe(
+          'Home directories that all nodes share (NFS), and disk quotas. Unset, images have it and adopted machines do not.',
+        ),
       jupyterhub: z
         .boolean()
         .default(false)

@@ -3,18 +3,18 @@ import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import {
   DEVICES,
   LABELS,
+  mountsOf,
   type NodeSpec,
   networkOf,
   type QuickCluster,
   rightsOf,
   SEED_PLACE,
   TMPFS,
-  volumesOf,
 } from './spec.ts';
 
 /** What creates and starts a node, in order. */
 export function nodeCommands(cluster: QuickCluster, node: NodeSpec): string[][] {
-  return [...volumesOf(node).map(({ name }) => volumeArgv(cluster, name)), runArgv(cluster, node)];
+  return [...mountsOf(cluster, node).map(({ name }) => volumeArgv(cluster, name)), runArgv(cluster, node)];
 }
 
 /** The container of a node. Never --privileged: a host may lack a capability, and it is too much. */
@@ -26,7 +26,7 @@ export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
     ...flagsOfRights(cluster),
     ...TMPFS.flatMap((place) => ['--tmpfs', place]),
     ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`],
-    ...volumesOf(node).flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
+    ...mountsOf(cluster, node).flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
     ...Object.entries(node.environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]),
     cluster.image,
   ];

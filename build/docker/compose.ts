@@ -5,13 +5,13 @@ import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
 import {
   DEVICES,
   LABELS,
+  mountsOf,
   networkOf,
   nodesOf,
   type QuickCluster,
   rightsOf,
   SEED_PLACE,
   TMPFS,
-  volumesOf,
 } from './spec.ts';
 
 /** Version 1 knows neither `name` nor `cgroup`, and without the latter a node does not start on every machine. */
@@ -51,7 +51,7 @@ export function composeText(cluster: QuickCluster): string {
           ),
           volumes: [
             `${cluster.seed}:${SEED_PLACE}:ro`,
-            ...volumesOf({ volume }).map((it) => `${it.name}:${it.place}`),
+            ...mountsOf(cluster, { volume }).map((it) => `${it.name}:${it.place}`),
           ],
           networks: { mesh: { ipv4_address: address } },
         },
@@ -66,7 +66,7 @@ export function composeText(cluster: QuickCluster): string {
     },
     volumes: Object.fromEntries(
       nodes
-        .flatMap(volumesOf)
+        .flatMap((node) => mountsOf(cluster, node))
         .map(({ name }) => [name, { name, labels: { [LABELS.cluster]: cluster.name } }]),
     ),
   };

@@ -1,5 +1,6 @@
 /** What the quick cluster under Docker is made of: one container a node. Pure, and the only source of both forms of it. */
 import * as path from 'node:path';
+import { SHARED_HOMES } from '../../agent/base/config/home.ts';
 import { AGENT_STATE, KEPT_FOLDERS } from '../../image-layers/base/state.ts';
 import { formatIPv4, parseNetwork, sizeOf } from '../../settings/ipv4.ts';
 import { OperatorError } from '../errors.ts';
@@ -104,6 +105,14 @@ export function volumesOf({ volume }: Pick<NodeSpec, 'volume'>): { name: string;
     name: place === AGENT_STATE ? volume : `${volume}.${path.basename(place)}`,
     place,
   }));
+}
+
+/** All volumes of a node: its own, and the home directories that the cluster shares. */
+export function mountsOf(
+  cluster: Pick<QuickCluster, 'name'>,
+  node: Pick<NodeSpec, 'volume'>,
+): { name: string; place: string }[] {
+  return [...volumesOf(node), { name: `${cluster.name}.homes`, place: SHARED_HOMES }];
 }
 
 /** A command for this cluster, ready to paste. */

@@ -8,7 +8,7 @@ import { defineLayer } from '../folder.ts';
  * - The scripts tell each other and the agent what they found in /run/clusteros/home. `ready`: this node has mounted the
  *   home directories. `silent`: they did not answer, and the next logins do not ask again at once.
  * - The folder above the store is for root only. An operator may mount a disk there.
- * - The quota of project 2049 limits all home directories together.
+ * - The quota of project 2049 limits all home directories, shared or local, and the scratch space of jobs together.
  * - freeze-homes and copy-homes are the steps of agent/workloads/home/move.ts.
  */
 export const home = defineLayer(new URL('./files', import.meta.url), {
@@ -17,6 +17,7 @@ export const home = defineLayer(new URL('./files', import.meta.url), {
   packages: { all: ['nfs-kernel-server', 'quota', 'rsync'] },
   modules: ['nfsd', 'nfsv4'],
   units: [
+    { unit: 'clusteros-user-space.service', state: 'enabled', wantedBy: 'multi-user.target' },
     // The agent starts what is needed.
     { unit: 'nfs-blkmap.service', state: 'masked' },
     { unit: 'nfs-client.target', state: 'masked' },

@@ -101,14 +101,14 @@ test('a pod keeps its kernel when the node with the hub and the API loses power'
     await startNotebook(page, 'Python 3');
     assert.equal(
       await runCell(page, 'import os; x = 41; print(os.getuid(), os.getcwd())'),
-      '20000 /home/anna',
+      '20000 /home/shared/anna',
     );
     assert.match(
       await kubectl('get', 'pods', '-o', 'jsonpath={..limits}'),
       /"cpu":"1","memory":"(2Gi|2147483648)"/,
     );
     const node = await nodeOfPod();
-    await room.cluster.machine(node).must(['test', '-e', '/home/anna/Untitled.ipynb']);
+    await room.cluster.machine(node).must(['test', '-e', '/home/shared/anna/Untitled.ipynb']);
 
     const { printed, seconds } = await runAfterLosing(['k3s-api', 'jupyterhub'], room, {
       page,

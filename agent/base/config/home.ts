@@ -18,7 +18,7 @@ const NODE = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 /** No blanks and no control characters: a unit of systemd has them on one line. */
 const word = (what: string) => z.string().regex(/^[^\s\p{Cc}]{0,1000}$/u, `expected ${what}, without spaces`);
 
-/** Neither a server nor a source: each node has its own home directories. */
+/** Neither a server nor a source: the cluster chooses, see workloads/home/choice.ts. */
 export const homeShape = {
   server: z
     .string()
@@ -27,7 +27,9 @@ export const homeShape = {
       'expected the name of a node, or a label such as disk=hdd',
     )
     .default('')
-    .describe('node that serves all home directories: its name, or a label unique to it, such as disk=hdd'),
+    .describe(
+      'node that serves all home directories: its name, or a label unique to it, such as disk=hdd; by default the node with the largest disk',
+    ),
   quota: z
     .number('expected a number of GiB, such as 20 or 0.5')
     .min(0, 'expected 0 or more')
@@ -55,7 +57,14 @@ interface HomeSettings {
   readonly mount: { readonly source: string };
 }
 
-/** Whether the accounts of the cluster have their home directories below {@link SHARED_HOMES}. Pure. */
-export function sharesHomes({ enabled, server, mount }: HomeSettings): boolean {
-  return enabled && (server !== '' || mount.source !== '');
+/** Chosen in the place of a node: the containers of a quick cluster all have one volume. */
+export const VOLUME = 'volume';
+
+/**
+ * Whether the accounts of the cluster have their home directories below {@link SHARED_HOMES}. Pure.
+ *
+ * @param chosen by the cluster: a node's id, or {@link VOLUME}
+ */
+export function sharesHomes({ enabled, server, mount }: HomeSettings, chosen: string | undefined): boolean {
+  return enabled && (server !== '' || mount.source !== '' || chosen !== undefined);
 }

@@ -117,10 +117,19 @@ function markFrom({ dev, ino, size, mtimeMs, ctimeMs }: Stats): string {
 }
 
 /** What programs that are not root's may still write to the disk of a folder. */
-export async function freeBytes(folder: string): Promise<number> {
+export function freeBytes(folder: string): Promise<number> {
+  return bytesOf(folder, 'bavail');
+}
+
+/** The size of the file system that has this folder. @throws AgentError `file.unreadable` */
+export function totalBytes(folder: string): Promise<number> {
+  return bytesOf(folder, 'blocks');
+}
+
+async function bytesOf(folder: string, blocks: 'bavail' | 'blocks'): Promise<number> {
   try {
-    const { bavail, bsize } = await fs.statfs(folder);
-    return bavail * bsize;
+    const found = await fs.statfs(folder);
+    return found[blocks] * found.bsize;
   } catch (cause) {
     throw storageError('file.unreadable', `cannot stat the file system of ${folder}`, cause);
   }

@@ -28,6 +28,9 @@ export interface AccountDeps {
   readonly confirmations: Confirmations;
   /** What becomes of the jobs that wait in the queue. @returns how many @throws AgentError `slurm.`, `node.` */
   readonly changeJobsOf: (id: number, act: JobsAct) => Promise<number>;
+  /** These two: see `ServiceHooks`. */
+  readonly placeHomes?: () => Promise<void>;
+  readonly awaitHome?: (account: string) => Promise<readonly string[]>;
 }
 
 export type JobsAct = 'hold-jobs' | 'release-jobs' | 'cancel-jobs';
@@ -44,7 +47,8 @@ export function createAccountEditor(given: AccountDeps) {
   const deps = { ...given, store: createAccountStore(given.etcd) };
   return async (request: AccountRequest): Promise<Done> => {
     const { done, note } = await change(deps, request);
-    const late = WAITS_ITSELF.includes(request.act) ? undefined : await lateNodes(deps);
+    const added = request.act === 'add' ? request.name : undefined;
+    const late = WAITS_ITSELF.includes(request.act) ? undefined : await lateNodes(deps, added);
     // Programs read a link from the output.
     const notes = [note, request.act === 'login-link' ? undefined : late].filter((it) => it !== undefined);
     return { done, ...(notes.length > 0 ? { note: notes.join('\n') } : {}) };
@@ -58,24 +62,30 @@ export async function importAccounts(given: AccountDeps, { accounts }: ImportReq
   for (const group of new Set(accounts.flatMap(({ groups }) => groups)))
     await joinGroup(deps, { act: 'join-group', group, names: [] });
   const results: ImportResult['accounts'] = [];
+  let added: string | undefined;
   for (const { linkHours: hours, ...account } of accounts) {
     const { name, groups } = account;
-    if ((await deps.store.find(name).catch((error) => expected(error, 'account.unknown'))) === undefined)
+    if ((await deps.store.find(name).catch((error) => expected(error, 'account.unknown'))) === undefined) {
       await add(deps, { act: 'add', ...account });
-    else for (const group of groups) await joinGroup(deps, { act: 'join-group', group, names: [name] });
+      added = name;
+    } else for (const group of groups) await joinGroup(deps, { act: 'join-group', group, names: [name] });
     const link = hours === undefined ? undefined : await loginLink(deps.store, { name, hours }, page);
     results.push({ name, id: (await deps.store.find(name)).id, ...(link && { link: link.done }) });
   }
-  const note = await lateNodes(deps);
+  const note = await lateNodes(deps, added);
   return { accounts: results, ...(note === undefined ? {} : { note }) };
 }
 
 const WAITS_ITSELF: readonly AccountRequest['act'][] = ['enable', 'disable', 'remove'];
 
-/** Waits for the living nodes. @returns a note if some lack the last change */
-async function lateNodes({ store, confirmations }: Deps): Promise<string | undefined> {
+/** Waits for the living nodes, and for the home of the last account that was added. @returns a note if some lack the last change */
+async function lateNodes(
+  { store, confirmations, awaitHome }: Deps,
+  added?: string,
+): Promise<string | undefined> {
   const revision = await store.revision().catch((error) => expected(error, 'etcd.'));
-  const late = revision === undefined ? ['the nodes'] : await confirmations.written(revision);
+  const unwritten = revision === undefined ? ['the nodes'] : await confirmations.written(revision);
+  const late = unwritten.length > 0 || added === undefined ? unwritten : ((await awaitHome?.(added)) ?? []);
   return late.length > 0
     ? `Not confirmed by ${late.join(', ')}: the change follows there automatically.`
     : undefined;
@@ -136,6 +146,7 @@ async function add(deps: Deps, { name, keys, password, groups, uid, gid }: Reque
   // A removed account may have had this name and id. Each of its logouts was a revision, so its browsers stay out.
   const logouts = uid === undefined ? {} : { logouts: Number(await deps.store.revision()) };
   const account = { keys: distinct(keys), password, groups: [...new Set(ids)], ...logouts };
+  await deps.placeHomes?.();
   const id = await deps.store.add(name, account, { uid, gid });
   const isBare = keys.length === 0 && password === undefined;
   const note = `It has no SSH key yet: node-agent user key add ${name} FILE`;

@@ -1,12 +1,13 @@
 import * as path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { VOLUME } from '../../base/config/home.ts';
 import { changedLabels } from '../../base/config/labels.ts';
 import { clock, files, smallFiles } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
 import type { Accounts } from '../registry/registry.ts';
-import { hasSharedHomes, homeConditions, makeLocalHomes, NOT_MADE } from './homes.ts';
+import { hasSharedHomes, homeChoice, homeConditions, makeLocalHomes, NOT_MADE } from './homes.ts';
 import { wasGiven } from './ids.ts';
 import { enabledIds, keepAccounts, keptEnabled } from './kept-accounts.ts';
 import { readsUserTable, systemNames } from './names.ts';
@@ -57,7 +58,12 @@ export function createAccounts(
       }
     | undefined;
 
-  const apply = async (accounts: Accounts, isShared: boolean, isLogin: boolean): Promise<void> => {
+  const apply = async (
+    accounts: Accounts,
+    isShared: boolean,
+    isLogin: boolean,
+    makesHomes: boolean,
+  ): Promise<void> => {
     if (applied === undefined) {
       await files.needFolder(paths.userdb, 0o755);
       await files.removeLeftovers(paths.userdb);
@@ -78,7 +84,7 @@ export function createAccounts(
       await clock.pause(LOOKUP_MS);
     }
     if (written.size + removed.length > 0) await smallFiles.change(paths.userdb, written, removed);
-    if (isShared || accounts.users.length === 0) lacksHomes = false;
+    if (!makesHomes || accounts.users.length === 0) lacksHomes = false;
     else if (applied === undefined || [...written.keys()].some((name) => name.endsWith('.user')))
       lacksHomes = !(await makeHomes());
     const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));
@@ -95,7 +101,7 @@ export function createAccounts(
         const accounts = view.get('registry')?.accounts;
         const settings = view.get('facts')?.settings.settings;
         if (accounts === undefined || settings === undefined) return {};
-        const isShared = hasSharedHomes(settings);
+        const isShared = hasSharedHomes(view);
         const changes = view.get('registry')?.labels?.[selfIn(view)?.identity.id ?? ''];
         const isLogin = changedLabels(settings.labels, changes).login === 'yes';
         const isDue = clock.monotonicMs() - (applied?.atMs ?? 0) >= VERIFY_MS;
@@ -104,7 +110,7 @@ export function createAccounts(
           applied?.isShared !== isShared ||
           applied.isLogin !== isLogin ||
           !isDeepStrictEqual(applied.accounts, accounts);
-        if (isNew) await apply(accounts, isShared, isLogin);
+        if (isNew) await apply(accounts, isShared, isLogin, !isShared || homeChoice(view) === VOLUME);
         if (isNew || clock.monotonicMs() >= lookMs) {
           const enabled = new Set(enabledIds(accounts));
           // Any other user may be one of this node alone.
@@ -119,7 +125,7 @@ export function createAccounts(
         }
         const conditions = [
           ...(applied?.conditions ?? []),
-          ...homeConditions(settings),
+          ...homeConditions(view),
           ...(lacksHomes ? [NOT_MADE] : []),
         ];
         return { outputs: { userdb: 'written' }, conditions, againMs: lookMs - clock.monotonicMs() };

@@ -13,6 +13,8 @@ interface FirstAccountsDeps {
   /** See `Paths`. */
   readonly systemAccounts: readonly string[];
   readonly log: Log;
+  /** See `ServiceHooks`. */
+  readonly placeHomes?: () => Promise<void>;
 }
 
 /** For one that was refused: what is in its way may be gone. */
@@ -22,7 +24,12 @@ const AGAIN_MS = 60_000;
  * Creates the accounts of the settings, each once in the life of the cluster: what operators change or remove later stays
  * so. All nodes with such settings try, and the first one creates it.
  */
-export function createFirstAccounts({ etcd, systemAccounts, log }: FirstAccountsDeps): Controller {
+export function createFirstAccounts({
+  etcd,
+  systemAccounts,
+  log,
+  placeHomes,
+}: FirstAccountsDeps): Controller {
   const store = createAccountStore(etcd);
 
   const groupId = async (name: string): Promise<number> => {
@@ -45,6 +52,7 @@ export function createFirstAccounts({ etcd, systemAccounts, log }: FirstAccounts
       return 'key' in reading ? [reading.key] : [];
     });
     const account = { keys, groups: [...new Set(ids)], ...(password === undefined ? {} : { password }) };
+    await placeHomes?.();
     const id = await store.addOnce(name, account);
     if (id !== undefined) log.info('created an account from the settings', { name, id });
   };

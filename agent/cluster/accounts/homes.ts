@@ -1,8 +1,9 @@
+import * as z from 'zod';
 import { MOUNT_HOME, sharesHomes } from '../../base/config/home.ts';
-import type { Settings } from '../../base/config/settings.ts';
 import { expected } from '../../base/errors.ts';
 import { children, programs } from '../../base/host.ts';
-import type { FoundCondition } from '../engine/controller.ts';
+import { parseValue } from '../../base/records/records.ts';
+import type { FoundCondition, View } from '../engine/controller.ts';
 
 const MAKE_HOMES = '/usr/lib/clusteros/make-local-homes';
 const UNIT = 'clusteros-local-homes';
@@ -23,20 +24,34 @@ export async function makeLocalHomes(): Promise<boolean> {
   return (await started.catch((error) => expected(error, 'program.')))?.code === 0;
 }
 
-/** Whether the accounts have the home directories of all nodes here, by the settings and the image. */
-export function hasSharedHomes(settings: Settings | undefined): boolean {
-  return settings !== undefined && sharesHomes(settings.workloads.home) && children.programExists(MOUNT_HOME);
+const choiceSchema = z.object({ chosen: z.string() });
+
+/** Where the cluster has put the home directories without a setting. Pure. */
+export function homeChoice({ get }: Pick<View, 'get'>): string | undefined {
+  const kept = get('registry')?.kept?.home;
+  return kept && parseValue(choiceSchema, kept.value)?.chosen;
 }
 
-/** What is wrong when the settings want them and the image cannot have them. */
-export function homeConditions(settings: Settings): readonly FoundCondition[] {
-  if (!sharesHomes(settings.workloads.home) || hasSharedHomes(settings)) return [];
+/** By the settings, or by the cluster's choice. Pure. */
+export function wantsSharedHomes(view: Pick<View, 'get'>): boolean {
+  const settings = view.get('facts')?.settings.settings;
+  return settings !== undefined && sharesHomes(settings.workloads.home, homeChoice(view));
+}
+
+/** Whether the accounts have the home directories of all nodes here. */
+export function hasSharedHomes(view: Pick<View, 'get'>): boolean {
+  return wantsSharedHomes(view) && children.programExists(MOUNT_HOME);
+}
+
+/** What is wrong when the cluster wants them and the image cannot have them. */
+export function homeConditions(view: Pick<View, 'get'>): readonly FoundCondition[] {
+  if (!wantsSharedHomes(view) || hasSharedHomes(view)) return [];
   return [
     {
       code: 'home.missing',
       state: 'misconfigured',
       summary: "this node's image cannot mount shared home directories: accounts use local ones here",
-      endedBy: 'build the image with layers: {home: true}, or unset workloads.home',
+      endedBy: 'build or adopt it with layers: {home: true}, or set workloads.home.enabled to false here',
     },
   ];
 }

@@ -23,7 +23,7 @@ export const listAccounts = defineOperation({
   async handle({ get }: CoreContext) {
     const settings = get('facts')?.settings.settings;
     return {
-      ...viewOf(get('registry')?.accounts ?? { users: [], groups: [] }, hasSharedHomes(settings)),
+      ...viewOf(get('registry')?.accounts ?? { users: [], groups: [] }, hasSharedHomes({ get })),
       ...(settings?.expose.jupyter === undefined ? {} : { loginPage: loginPageOf(settings) }),
     };
   },
@@ -67,11 +67,19 @@ export const beginOwnChange = defineOperation({
 
 export const ACCOUNT_OPERATIONS = [listAccounts, changeAccount, importClass, beginOwnChange];
 
-function depsOf({ etcd, paths, get, confirmations, changeJobsOf }: CoreContext): AccountDeps {
+function depsOf({
+  etcd,
+  paths,
+  get,
+  confirmations,
+  changeJobsOf,
+  placeHomes,
+  awaitHome,
+}: CoreContext): AccountDeps {
   return {
-    ...{ etcd, confirmations, changeJobsOf, systemAccounts: paths.systemAccounts },
+    ...{ etcd, confirmations, changeJobsOf, placeHomes, awaitHome, systemAccounts: paths.systemAccounts },
     shells: () => shellsIn(path.dirname(paths.nameServices)),
-    isShared: () => hasSharedHomes(get('facts')?.settings.settings),
+    isShared: () => hasSharedHomes({ get }),
     loginPage: () => loginPageOf(get('facts')?.settings.settings),
   };
 }

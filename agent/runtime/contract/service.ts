@@ -22,6 +22,10 @@ export interface ServiceHooks {
   retireNode?(name: string): Promise<void>;
   /** Hold, release or cancel the waiting jobs of an account, which still exists. @returns how many */
   changeJobsOf?(user: number, act: JobsAct): Promise<number>;
+  /** Before an account is created: decide where home directories are, if that is open. @throws EtcdError */
+  placeHomes?(): Promise<void>;
+  /** Wait until the living nodes have the home directory of a new account. @returns names of those that are late */
+  awaitHome?(account: string): Promise<readonly string[]>;
 }
 
 /**

@@ -1,9 +1,10 @@
-import { HOME_STORE } from '../../base/config/home.ts';
+import { HOME_STORE, SHARED_HOMES } from '../../base/config/home.ts';
 import { clock } from '../../base/host.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
-import { printable } from '../../base/terminal/table.ts';
+import { firstFew, printable } from '../../base/terminal/table.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
 import { askMembers, type Context, call, tell, type YesOptions } from '../../interface/cli/context.ts';
+import { gatherHomes, notGathered, type Progress, showGather } from './gather.ts';
 import { STEP_WORDS } from './move.ts';
 import { type HomeView, moveHome, notMoved, showHome } from './operations.ts';
 
@@ -49,4 +50,50 @@ async function follow(context: Context, replaced: string): Promise<HomeView> {
     if (view.move.step !== told) context.print('stderr', `${STEP_WORDS[view.move.step]}\n`);
     told = view.move.step;
   }
+}
+
+/** @throws AgentError `home.not-gathered`, `node.unknown` */
+export async function homeGather(context: Context, options: YesOptions, [node]: readonly string[]) {
+  const server = node === undefined ? undefined : findMember(await askMembers(context), node);
+  await confirm(context, options.yes, {
+    about: `Accounts will have their home directories in ${SHARED_HOMES}, and each node copies its local ones there.
+Nothing is removed or overwritten. Open shells and queued jobs keep using the local ones.`,
+    command: `node-agent home gather${server === undefined ? '' : ` ${server.name}`}`,
+  });
+  const { round } = await call(context, gatherHomes, { node: server?.id });
+  context.print('stderr', 'The copies continue after Ctrl-C.\n');
+  const nodes = await followCopies(context, round);
+  const failed = nodes.filter(({ state }) => state === 'failed');
+  if (failed.length > 0) {
+    const where = failed.map(({ name, accounts }) => `${firstFew(accounts)} on ${name}`).join('; ');
+    throw notGathered({
+      reason: printable(`they are shared now, but some files were not copied: ${where}`),
+      endedBy:
+        'see journalctl -u clusteros-node-home-gather there, correct the cause, and run the command again',
+    });
+  }
+  const absent = namesIn(nodes, 'absent');
+  tell(context, options, {
+    done: `gathered the home directories in ${SHARED_HOMES}`,
+    note: [
+      'Where nodes had different files of one name, the others are in ~/from-NODE. The originals stay in /home/NAME.',
+      ...(absent === '' ? [] : [`Not copied from ${absent}: that follows when the node is back.`]),
+    ].join('\n'),
+  });
+}
+
+async function followCopies(context: Context, round: string): Promise<readonly Progress[]> {
+  for (let told = '', looks = 0; ; await clock.pause(LOOK_MS), looks += 1) {
+    const view = await call(context, showGather);
+    // At first this node may not know our round; later, another command has replaced it.
+    if (view.round !== round && (looks < 10 || view.round === undefined)) continue;
+    const copying = namesIn(view.nodes, 'copying');
+    if (copying === '') return view.nodes;
+    if (copying !== told) context.print('stderr', `copying from ${copying}\n`);
+    told = copying;
+  }
+}
+
+function namesIn(nodes: readonly Progress[], wanted: Progress['state']): string {
+  return printable(firstFew(nodes.filter(({ state }) => state === wanted).map(({ name }) => name)));
 }

@@ -4,6 +4,14 @@ export const HOME_COMMANDS: CommandSet = {
   groups: { home: 'manage the shared home directories' },
   rows: [
     {
+      name: 'home gather',
+      summary: 'share the home directories, and copy the local ones of all nodes there',
+      args: '[node]',
+      options: [YES],
+      examples: ['sudo node-agent home gather', 'sudo node-agent home gather storage1'],
+      load: async () => (await import('./cli.ts')).homeGather,
+    },
+    {
       name: 'home move',
       summary: 'copy the shared home directories to another node, and make it the file server',
       args: '<node>',

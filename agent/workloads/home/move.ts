@@ -11,6 +11,10 @@ const STEPS = ['offer', 'copy', 'freeze', 'finish'] as const;
 type Step = (typeof STEPS)[number];
 
 export const homeRecord = z.object({
+  /** By the cluster, in the place of the setting: a node's id, or `VOLUME`. */
+  chosen: z.string().optional(),
+  /** Names the last `home gather`. Each node copies its local home directories once for it. */
+  gather: z.string().regex(/^\w+$/).optional(),
   /** Since a move, in the place of the setting. */
   server: nodeId.optional(),
   /** It serves its old copy read-only: shells that are still in it would hang otherwise. */
@@ -48,7 +52,14 @@ export function afterStep(
   if (move === undefined || of !== revision) return undefined;
   if (outcome === 'failed') return { ...rest, failure: why.trim() };
   const step = STEPS[STEPS.indexOf(move.step) + 1];
-  return step === undefined ? { server: move.to, former: move.from } : { ...rest, move: { ...move, step } };
+  return step === undefined
+    ? { ...lasting(rest), server: move.to, former: move.from }
+    : { ...rest, move: { ...move, step } };
+}
+
+/** What no move changes. Pure. */
+export function lasting({ chosen, gather }: HomeRecord): HomeRecord {
+  return { ...(chosen && { chosen }), ...(gather && { gather }) };
 }
 
 export const STEP_WORDS: Readonly<Record<Step, string>> = {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { VOLUME } from '../../base/config/home.ts';
 import { AgentError } from '../../base/errors.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
 import { createKeep } from '../../cluster/registry/keep.ts';
@@ -10,8 +11,10 @@ import {
 } from '../../runtime/contract/operation.ts';
 import { awaitRegistry } from '../../runtime/contract/preconditions.ts';
 import type { Service } from '../../runtime/contract/service.ts';
-import { type HomeRecord, homeRecord, recordIn } from './move.ts';
+import { gatherHomes, showGather } from './gather.ts';
+import { type HomeRecord, homeRecord, lasting, recordIn } from './move.ts';
 import { findServer, nodesIn } from './plan.ts';
+import { startSharing } from './sharing.ts';
 
 const homeView = homeRecord.extend({ revision: z.string() });
 export type HomeView = z.infer<typeof homeView>;
@@ -39,20 +42,30 @@ export const moveHome = defineOperation({
     const to = findMember(context.members(), node);
     const { record, view } = currentHome(context);
     const keep = createKeep(context.etcd);
-    if (await keep('home', afterRequest(record, view.server, to, copy), view.revision)) return view;
+    const next = { ...lasting(record), ...afterRequest(record, view.server, to, copy) };
+    if (await keep('home', next, view.revision)) return view;
     throw notMoved('another move changed at the same time', 'retry');
   },
 });
 
-export const homeService: Service = { operations: [showHome, moveHome] };
+export const homeService: Service = {
+  operations: [showHome, moveHome, gatherHomes, showGather],
+  start: startSharing,
+};
 
 /** @throws AgentError `home.not-moved` */
 function currentHome({ get }: OperationContext): { record: HomeRecord; view: HomeView } {
-  const configured = get('facts')?.settings.settings?.workloads.home.server ?? '';
-  if (configured === '') throw notMoved('no node serves home directories', 'set workloads.home.server');
+  const { server: configured = '', mount } = get('facts')?.settings.settings?.workloads.home ?? {};
   const { record, revision } = recordIn(get('registry'));
   if (record === undefined)
     throw notMoved('a newer agent made the last move', 'run this on a node with that agent');
+  if (mount?.source || record.chosen === VOLUME)
+    throw notMoved(
+      'no node serves home directories',
+      'copy the volume or the external server with its own tools',
+    );
+  if (configured === '' && record.chosen === undefined)
+    throw notMoved('no node serves home directories', 'share them first: node-agent home gather NODE');
   const found = findServer(configured, record, nodesIn(get('registry')));
   return { record, view: { ...record, revision, server: 'id' in found ? found.id : undefined } };
 }

@@ -1,3 +1,4 @@
+import { VOLUME } from '../../base/config/home.ts';
 import { type Labels, unmet } from '../../base/config/labels.ts';
 import type { WorkloadSettings } from '../../base/config/workloads.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
@@ -42,11 +43,12 @@ export function planHome(
   record: HomeRecord,
 ): HomePlan {
   if (mount.source !== '') return { act: 'mount', mount };
-  if (server === '') {
+  if (record.chosen === VOLUME) return { act: 'mount', mount: { source: '', type: VOLUME, options: '' } };
+  if (server === '' && record.chosen === undefined) {
     return {
       act: 'none',
       reason: 'each node has its own home directories',
-      endedBy: `no action needed; to share them, set ${SETTING}`,
+      endedBy: 'no action needed; to share them, run node-agent home gather',
     };
   }
   const one = findServer(server, record, nodes);
@@ -66,13 +68,13 @@ export function planHome(
   };
 }
 
-/** The node that a move has left them on, or else that of the setting. Pure. */
+/** The node that a move has left them on or that the cluster chose, or else that of the setting. Pure. */
 export function findServer(
   server: string,
   record: HomeRecord,
   nodes: readonly KnownNode[],
 ): KnownNode | Obstacle {
-  const pinned = record.move?.from ?? record.server;
+  const pinned = record.move?.from ?? record.server ?? record.chosen;
   if (pinned !== undefined) return nodes.find(({ id }) => id === pinned) ?? GONE;
   const meant = nodes.filter(({ name, labels }) =>
     server.includes('=') ? unmet(server, labels) === undefined : name === server,

@@ -11,6 +11,8 @@ export interface Situation extends Pick<NodeContext, 'me' | 'address' | 'setting
 }
 
 const SCRIPTS = '/usr/lib/clusteros';
+/** An older image lacks it. */
+export const GATHER_HOMES = `${SCRIPTS}/gather-homes`;
 
 /** Pure. */
 export function homeUnits(plan: Extract<HomePlan, { act: 'serve' | 'mount' }>, it: Situation): NodeUnit[] {
@@ -24,6 +26,7 @@ export function homeUnits(plan: Extract<HomePlan, { act: 'serve' | 'mount' }>, i
       ...serverUnits(it, { ...task, HOME_ACCESS: access, HOME_READER: reader }),
       // A mount that exists is made read-only in place, for those who are in it too.
       { ...mountUnit(HOME_STORE, 'none', `bind,nosuid,nodev,${access}`), configDigest: 'store' },
+      ...gatherUnits(it),
     ];
   }
   const { source, type, options } = plan.mount;
@@ -33,7 +36,14 @@ export function homeUnits(plan: Extract<HomePlan, { act: 'serve' | 'mount' }>, i
     ...(step === undefined
       ? []
       : [unit('node-home-copy', `${SCRIPTS}/copy-homes`, { ...task, HOME_SOURCE: source })]),
+    ...gatherUnits(it),
   ];
+}
+
+function gatherUnits({ record: { gather }, me, nodes }: Situation): NodeUnit[] {
+  const name = nodes.find(({ id }) => id === me)?.name;
+  if (gather === undefined || name === undefined) return [];
+  return [unit('node-home-gather', GATHER_HOMES, { HOME_GATHER: gather, HOME_NODE: name })];
 }
 
 /** Two units, so that another quota or export does not restart NFS. */

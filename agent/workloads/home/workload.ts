@@ -1,21 +1,25 @@
-import * as path from 'node:path';
-import { MOUNT_HOME } from '../../base/config/home.ts';
-import { clock, files, tcp } from '../../base/host.ts';
+import { MOUNT_HOME, sharesHomes, VOLUME } from '../../base/config/home.ts';
+import { children, clock, tcp } from '../../base/host.ts';
+import { homeChoice } from '../../cluster/accounts/homes.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { backupHint, diskConditions } from './disk.ts';
-import { afterStep, recordIn, STEP_WORDS, stepOf } from './move.ts';
+import { afterStep, lasting, recordIn, STEP_WORDS, stepOf } from './move.ts';
+import { note } from './note.ts';
 import { homeService } from './operations.ts';
 import { type HomePlan, nodesIn, planHome, serverOf } from './plan.ts';
-import { homeUnits, type Situation } from './units.ts';
+import { GATHER_HOMES, homeUnits, type Situation } from './units.ts';
 
 const PORT = 2049;
 const ANSWER_MS = 2_000;
-const NOTE_BYTES = 1_024;
 
 const NOT_MOUNTED: Obstacle = {
   reason: 'the home directories are not mounted yet',
   endedBy: 'wait; if this persists, see journalctl -u home-shared.mount',
+};
+const NOT_CHOSEN: Obstacle = {
+  reason: 'the cluster has no accounts yet',
+  endedBy: 'no action needed; it chooses a file server with the first account',
 };
 const NEWER: HomePlan = {
   act: 'wait',
@@ -33,7 +37,7 @@ export const home: NodeWorkload = {
   service: homeService,
   program: MOUNT_HOME,
   ports: ({ workloads }) =>
-    workloads.home.server === ''
+    workloads.home.mount.source !== ''
       ? []
       : [
           {
@@ -48,8 +52,14 @@ export const home: NodeWorkload = {
         ],
   units(context) {
     const { plan, ...situation } = look(context);
-    if (plan.act === 'none') return { ...why(plan), isElsewhere: true };
-    return plan.act === 'wait' ? why(plan) : homeUnits(plan, situation);
+    if (plan.act === 'none') {
+      const hasAccounts = context.view.get('registry')?.accounts?.users.length;
+      return { ...(hasAccounts ? why(plan) : NOT_CHOSEN), isElsewhere: true };
+    }
+    if (plan.act === 'wait') return why(plan);
+    return homeUnits(plan, situation).filter(
+      ({ argv: [it] }) => it !== GATHER_HOMES || children.programExists(it),
+    );
   },
   async tend(context) {
     const { plan, record, revision } = look(context);
@@ -75,9 +85,14 @@ export const home: NodeWorkload = {
     if (move !== undefined) {
       return `moving to ${nodes.find(({ id }) => id === move.to)?.name ?? move.to}: ${STEP_WORDS[move.step]}`;
     }
-    if (plan.act !== 'serve') return undefined;
+    if (record.chosen === VOLUME) return 'all containers share one volume';
+    if (plan.act === 'mount') return `the file server is ${plan.server ?? plan.mount.source}`;
     const failure = record.failure && `the last move failed: ${record.failure}`;
-    return backupHint((await note(context, 'disk.json')) ?? '', clock.wallClock()) ?? failure;
+    return (
+      backupHint((await note(context, 'disk.json')) ?? '', clock.wallClock()) ??
+      failure ??
+      'this node is the file server'
+    );
   },
   // The end of a mount waits for no server, but the end of a server for its last requests.
   stopMs: 20_000,
@@ -86,15 +101,13 @@ export const home: NodeWorkload = {
 function look({ settings, me, address, view }: NodeContext): Situation & { readonly plan: HomePlan } {
   const registry = view.get('registry');
   const { home } = settings.workloads;
-  const { record, revision } = recordIn(home.server === '' ? undefined : registry);
+  const chosen = homeChoice(view);
+  const { record: kept, revision } = recordIn(sharesHomes(home, chosen) ? registry : undefined);
+  // A move means nothing to an external server.
+  const record = home.mount.source === '' ? kept : lasting({ gather: kept?.gather });
   const nodes = nodesIn(registry);
   const plan = record === undefined ? NEWER : planHome(home, me, nodes, record);
   return { plan, me, address, settings, record: record ?? {}, revision, nodes };
-}
-
-/** What a script of the layer has written for the agent. */
-async function note({ paths }: NodeContext, name: string): Promise<string | undefined> {
-  return (await files.readLimited(path.join(paths.run, 'home', name), NOTE_BYTES))?.bytes.toString('utf8');
 }
 
 function why({ reason, endedBy }: Extract<HomePlan, { reason: string }>) {

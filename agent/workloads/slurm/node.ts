@@ -3,6 +3,7 @@ import { sharesHomes } from '../../base/config/home.ts';
 import type { Port } from '../../base/config/ports.ts';
 import { expected } from '../../base/errors.ts';
 import { clock, files } from '../../base/host.ts';
+import { homeChoice } from '../../cluster/accounts/homes.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
 import { serviceAddress } from '../../cluster/mesh/address.ts';
@@ -154,7 +155,11 @@ function obstacleOf(context: NodeContext): Obstacle | undefined {
   }
   // Jobs begin in their home directories.
   const home = context.view.get('workloads')?.find((it) => it.name === 'home');
-  if (sharesHomes(context.settings.workloads.home) && home !== undefined && home.state !== 'running') {
+  if (
+    sharesHomes(context.settings.workloads.home, homeChoice(context.view)) &&
+    home !== undefined &&
+    home.state !== 'running'
+  ) {
     return {
       reason: 'the shared home directories are not mounted yet',
       endedBy: 'run node-agent status to see what home is waiting for',

@@ -45,7 +45,7 @@ export function hostSoftware(definition: Definition, base: BaseName): HostSoftwa
 const SHARED_PORTS: readonly (number | string)[] = [22, 5353];
 
 function takenPorts(definition: Definition): number[] {
-  return portsOf(definition)
+  return portsOf({ ...definition, layers: { home: false, ...definition.layers } })
     .filter(({ port, boundToMesh }) => !boundToMesh && !SHARED_PORTS.includes(port))
     .flatMap(({ port }) => (typeof port === 'number' ? [port] : []));
 }
