@@ -35,6 +35,23 @@ export const JOB_LOGINS = '/etc/pam.d/clusteros-job-logins';
 /** Where slurmd keeps its jobs and their scripts. */
 export const NODE_SPOOL = '/var/spool/slurmd';
 
+/** slurmctld sends an Epilog without a path to all nodes, also to older images: so they have it as TaskProlog too. */
+export const JOB_SCRATCH = 'job-scratch';
+
+/** The line by which slurmd measures the disk that has the scratch space. */
+export const SCRATCH_DISK = `TmpFS=${NODE_SPOOL}`;
+
+/** An operator's own scripts or folder replace ours. X11 needs a TmpFS that users can write to. */
+export function hasScratch(extra: readonly string[]): boolean {
+  return !extra.some((line) => /\b(TaskProlog|Epilog|TmpFS)\s*=|\bPrologFlags\s*=\s*\S*x11/i.test(line));
+}
+
+const SCRATCH_LINES = [
+  SCRATCH_DISK,
+  `Epilog=${JOB_SCRATCH}`,
+  `TaskProlog=${NODE_SPOOL}/conf-cache/${JOB_SCRATCH}`,
+];
+
 /** The log of ended jobs, written as each one ends: it lies with the state, so that it follows the controller. */
 export const ENDED_LOG = 'ended.log';
 
@@ -92,6 +109,7 @@ export function renderSlurmConf(it: ConfigInputs): string {
     'MailProg=/bin/true',
     ...(it.firstJob === undefined ? [] : [`FirstJobId=${it.firstJob}`]),
     ...(it.adoptsLogins ? ['PrologFlags=Contain'] : []),
+    ...(hasScratch(it.extra) ? SCRATCH_LINES : []),
     ...it.extra,
     `PartitionName=all Nodes=ALL Default=YES State=${state}`,
     ...Object.entries(it.partitions).flatMap(([name, label]) => [

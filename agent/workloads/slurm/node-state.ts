@@ -20,6 +20,8 @@ export interface NodeState {
   readonly processors: number;
   /** MiB */
   readonly memory: number;
+  /** MiB */
+  readonly scratch: number;
   readonly reason: string | undefined;
 }
 
@@ -33,6 +35,7 @@ export function stateOf(shown: string): NodeState {
     features: read('AvailableFeatures') ?? '',
     processors: Number(read('CPUTot') ?? 0),
     memory: Number(read('RealMemory') ?? 0),
+    scratch: Number(read('TmpDisk') ?? 0),
     gpus: Number(/^gpu:(\d+)/.exec(read('Gres') ?? '')?.[1] ?? 0),
     reason,
   };

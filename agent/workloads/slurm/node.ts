@@ -132,8 +132,10 @@ export function createSlurmNode(
       isNew = false;
       const registration = registrationOf(hardware);
       // Drained, it would forget that too.
-      const mayForget = mayReport && !state.flags.includes('DRAIN') && registered !== registration;
-      if (mayForget && hasGrown(hardware, state) && (await forgetNode(ask, name))) {
+      const isOutdated = state.flags.includes('DRAIN')
+        ? state.reason === 'Low TmpDisk'
+        : hasGrown(hardware, state);
+      if (mayReport && registered !== registration && isOutdated && (await forgetNode(ask, name))) {
         registered = registration;
         await report();
       }
@@ -186,7 +188,7 @@ function slurmdUnit(context: NodeContext, hardware: Hardware): NodeUnit {
     name: 'node-slurm',
     argv: ['/usr/sbin/slurmd', '-D', '-Z', '-N', name, '--conf-server', server],
     environment: { SLURMD_CONF: `Feature=${featuresOf(context, hardware)}${registrationOf(hardware)}` },
-    configDigest: [name, ...hardware.gpus.files].join(),
+    configDigest: [name, ...hardware.gpus.files, ...(hardware.scratch ? [hardware.scratch] : [])].join(),
   };
 }
 

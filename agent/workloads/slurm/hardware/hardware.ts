@@ -10,6 +10,8 @@ export interface Hardware {
   readonly model: string;
   /** MiB */
   readonly memory: number;
+  /** MiB for the files of jobs; absent when they have no scratch space here. */
+  readonly scratch?: number | undefined;
 }
 
 export const NOT_LOOKED_AT: Hardware = { gpus: NO_GPUS, processors: 0, model: '', memory: 0 };
@@ -21,15 +23,24 @@ export const NOT_LOOKED_AT: Hardware = { gpus: NO_GPUS, processors: 0, model: ''
 const SHARE = 0.98;
 
 /** What slurmd registers with beside what it finds itself: slurm.conf(5). */
-export function registrationOf({ gpus, memory }: Hardware): string {
-  return `${memory === 0 ? '' : ` RealMemory=${Math.floor(memory * SHARE)}`}${gresOf(gpus)}`;
+export function registrationOf({ gpus, memory, scratch }: Hardware): string {
+  return `${memory === 0 ? '' : ` RealMemory=${Math.floor(memory * SHARE)}`}${gresOf(gpus)}${scratch ? ` TmpDisk=${scratch}` : ''}`;
+}
+
+/** Of a disk, in MiB, less what is kept for etcd. Rounded: ZFS and btrfs report a size that varies. */
+export function scratchOn(diskBytes: number): number {
+  const total = diskBytes / 2 ** 20;
+  const usable = total - Math.min(total / 4, 4096);
+  const unit = 10 ** Math.max(0, Math.floor(Math.log10(usable)) - 1);
+  return Math.floor(usable / unit) * unit;
 }
 
 /** SLURM ignores additional hardware of a known node. */
-export function hasGrown({ gpus, processors, memory }: Hardware, known: NodeState): boolean {
+export function hasGrown({ gpus, processors, memory, scratch = 0 }: Hardware, known: NodeState): boolean {
   return (
     gpus.files.length > known.gpus ||
     processors > known.processors ||
-    Math.floor(memory * SHARE * SHARE) > known.memory
+    Math.floor(memory * SHARE * SHARE) > known.memory ||
+    scratch > 1.25 * known.scratch
   );
 }

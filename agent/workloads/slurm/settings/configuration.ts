@@ -5,7 +5,7 @@ import { readRecord } from '../../../base/own-record.ts';
 import type { FoundCondition } from '../../../cluster/engine/controller.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
-import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, renderSlurmConf } from '../config.ts';
+import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, JOB_SCRATCH, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
 import { JOB_SUBMIT_PLUGIN } from '../submission.ts';
@@ -24,6 +24,7 @@ import { mailWish, writeRelay } from './mail.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
+const SCRATCH = 'workloads/slurm/job-scratch.sh';
 /** Beside the state of slurmctld, so that it follows the controller. */
 const TAKEN = 'settings.json';
 const TAKEN_BYTES = 256 * 1024;
@@ -82,6 +83,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       await files.needFolder(folder, 0o750);
       await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
       await files.writeVolatile(path.join(folder, 'job_submit.lua'), JOB_SUBMIT_PLUGIN, 0o640);
+      await files.writeVolatile(path.join(folder, JOB_SCRATCH), embeddedScript(SCRATCH), 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
