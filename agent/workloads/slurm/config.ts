@@ -84,6 +84,8 @@ export function renderSlurmConf(it: ConfigInputs): string {
     // Nodes register and disappear dynamically, and get their configuration from here.
     `SlurmctldParameters=enable_configless,${RATE_LIMIT}`,
     'MaxNodeCount=1024',
+    // Twice the default of `user_jobs`.
+    ...(it.extra.some((line) => /\bMaxJobCount\s*=/i.test(line)) ? [] : ['MaxJobCount=20000']),
     'TreeWidth=65533',
     'ReturnToService=2',
     'SlurmdTimeout=120',

@@ -66,7 +66,7 @@ const NICE_OFFSET = 0x8000_0000;
 
 /**
  * The plugin that slurmctld asks about each job. A value that nobody set is NO_VAL (slurm.h), which is
- * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`.
+ * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`. It follows user-limits.lua.in.
  */
 export const JOB_SUBMIT_PLUGIN = `-- Written by node-agent: keeps in each batch job what it was submitted with.
 local FIELDS = { ${[...Object.keys(OPTIONS), ...NODES, ARRAY, PART].map((name) => `"${name}"`).join(', ')} }
@@ -91,7 +91,7 @@ local function plain(desc)
 end
 
 function slurm_job_submit(desc, parts, uid)
-  if not plain(desc) then return slurm.ERROR end
+  if not (plain(desc) and within_limits(desc)) then return slurm.ERROR end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end

@@ -8,7 +8,6 @@ import { clusterNameOf } from '../cluster-name.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, JOB_SCRATCH, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
-import { JOB_SUBMIT_PLUGIN } from '../submission.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
 import {
   type Additions,
@@ -20,7 +19,8 @@ import {
   withUsed,
   wordsFor,
 } from './additions.ts';
-import { mailWish, writeRelay } from './mail.ts';
+import { writeLiveFiles } from './live-files.ts';
+import { mailWish } from './mail.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
@@ -82,7 +82,6 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
       await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
-      await files.writeVolatile(path.join(folder, 'job_submit.lua'), JOB_SUBMIT_PLUGIN, 0o640);
       await files.writeVolatile(path.join(folder, JOB_SCRATCH), embeddedScript(SCRATCH), 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
@@ -90,7 +89,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       await files.writeVolatile(path.join(folder, 'gres.conf'), gres, 0o640);
       const record = (await readRecord(fileOf(context), TAKEN_BYTES, additionsSchema)) ?? NOTHING;
       const before = await startable(record, stateFolder(context));
-      await writeRelay(folder, settingsOf(context));
+      await writeLiveFiles(folder, settingsOf(context));
       if (accountingWish(context, before).length > 0)
         await agreeOnNumber(clusterNameOf(context), stateFolder(context));
       // This node may have another version of SLURM than the last holder.
@@ -102,7 +101,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const { partitions, extra: lines } = settingsOf(context)?.workloads[CONTROLLER] ?? NOTHING;
       const accounting = accountingWish(context, taken);
       const extra = [...accounting, ...mailWish(settingsOf(context)), ...lines];
-      await writeRelay(configFolder(context.paths), settingsOf(context));
+      await writeLiveFiles(configFolder(context.paths), settingsOf(context));
       if (isSame({ partitions, extra }, taken)) {
         refused = [];
         return;
