@@ -24,6 +24,7 @@ import { nvidia } from './nvidia/layer.ts';
 import { ownAccount } from './own-account/layer.ts';
 import { quotaModule } from './quotas/layer.ts';
 import { roles } from './roles/layer.ts';
+import { sessionLimits } from './session-limits/layer.ts';
 import { slurm } from './slurm/layer.ts';
 import { virtual } from './virtual/layer.ts';
 
@@ -57,6 +58,7 @@ const LAYERS = [
   { layer: accounts },
   { layer: accountTables, imageOnly: true },
   { layer: ownAccount, imageOnly: true },
+  { layer: sessionLimits, imageOnly: true },
   { layer: mesh },
   { layer: consensus },
   { layer: agent },
