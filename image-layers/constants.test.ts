@@ -16,7 +16,7 @@ import { NVIDIA_REPORT } from '../agent/node/status/idle-gpus.ts';
 import { RESTART_SIGNAL } from '../agent/runtime/roles/handover.ts';
 import { ANNOUNCE } from '../agent/workloads/gateway/lan-address.ts';
 import { BALANCE_TABLE } from '../agent/workloads/k3s/config.ts';
-import { JOB_LOGINS, PORTS } from '../agent/workloads/slurm/config.ts';
+import { JOB_LOGINS, NODE_SPOOL, PORTS, PRIVACY } from '../agent/workloads/slurm/config.ts';
 import { SHUTS_DOWN } from '../agent/workloads/slurm/node-state.ts';
 import { CLOUD_SEED, FOLLOW_USER_DATA, USER_DATA_APPLIED } from '../firstboot/cloud-config.ts';
 import { AGENT_PATH } from './agent/layer.ts';
@@ -80,6 +80,8 @@ const SHARED: readonly (readonly [text: string, files: string])[] = [
   [`min_v4 = ${FIRST_PORT}\n`, 'openmpi-mca-params.conf'],
   [`range_v4 = ${LAST_PORT - FIRST_PORT + 1}\n`, 'openmpi-mca-params.conf'],
   [`reason='${SHUTS_DOWN}'`, 'end-jobs'],
+  [`${NODE_SPOOL}/scratch`, 'clusteros-slurm.conf keep-user-space'],
+  [PRIVACY, 'clusteros_notebooks.py'],
   [`exec >${NVIDIA_REPORT} `, 'start-nvidia'],
 ];
 
@@ -97,7 +99,14 @@ test('layer files contain the values that TypeScript has too', () => {
 });
 
 test('the paths that TypeScript names are files of a layer', () => {
-  for (const place of [ANNOUNCE, CONTAINER_INIT, JOB_LOGINS, `${K3S_FOLDER}/start`, `${K3S_FOLDER}/clean-up`])
+  for (const place of [
+    ANNOUNCE,
+    CONTAINER_INIT,
+    JOB_LOGINS,
+    PRIVACY,
+    `${K3S_FOLDER}/start`,
+    `${K3S_FOLDER}/clean-up`,
+  ])
     assert.ok(
       FILES.some((file) => file.path === place),
       place,

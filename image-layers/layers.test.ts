@@ -127,7 +127,8 @@ test('no package is listed twice in the layers', () => {
     // No image has both of these.
     for (const left of ['hardware', 'quotas']) {
       const names = ALL_LAYERS.flatMap((layer) => (layer.name === left ? [] : packagesOf(layer, base)));
-      assert.deepEqual(duplicates(names), [], base);
+      // Each is in two optional layers that work without each other: mpi and devel, home and tools.
+      assert.deepEqual(duplicates(names).sort(), ['g++', 'gfortran', 'make', 'rsync'], base);
     }
   }
 });

@@ -8,6 +8,7 @@ import { base } from './base/layer.ts';
 import { clock } from './clock/layer.ts';
 import { consensus } from './consensus/layer.ts';
 import { container } from './container/layer.ts';
+import { devel } from './devel/layer.ts';
 import { gateway } from './gateway/layer.ts';
 import { hardware } from './hardware/layer.ts';
 import { home } from './home/layer.ts';
@@ -22,10 +23,12 @@ import { network } from './network/layer.ts';
 import { nodeMetrics } from './node-metrics/layer.ts';
 import { nvidia } from './nvidia/layer.ts';
 import { ownAccount } from './own-account/layer.ts';
+import { privacy } from './privacy/layer.ts';
 import { quotaModule } from './quotas/layer.ts';
 import { roles } from './roles/layer.ts';
 import { sessionLimits } from './session-limits/layer.ts';
 import { slurm } from './slurm/layer.ts';
+import { tools } from './tools/layer.ts';
 import { virtual } from './virtual/layer.ts';
 
 type Target = 'qcow2' | 'docker' | 'usb' | 'iso';
@@ -68,6 +71,9 @@ const LAYERS = [
   { layer: gateway },
   { layer: slurm, option: 'slurm' },
   { layer: accounting, option: 'accounting' },
+  { layer: tools, option: 'tools', imageOnly: true },
+  { layer: devel, option: 'devel' },
+  { layer: privacy, option: 'privacy', imageOnly: true },
   { layer: mpi, option: 'mpi' },
   { layer: k3s, option: 'k3s' },
   { layer: home, option: 'home', unlessRefused: true },

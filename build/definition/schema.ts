@@ -166,6 +166,15 @@ const definition = {
     .strictObject({
       slurm: z.boolean().default(true).describe("SLURM: the cluster's job queue."),
       accounting: z.boolean().default(false).describe('slurmdbd and MariaDB: sacct, fair share and limits.'),
+      tools: z
+        .boolean()
+        .default(true)
+        .describe('nano, vi, curl, git, rsync, tmux, htop and python3 -m venv.'),
+      devel: z
+        .boolean()
+        .default(false)
+        .describe('Compilers, Lmod, and Charliecloud for container images as jobs.'),
+      privacy: z.boolean().default(false).describe('Show users only their own processes and jobs.'),
       mpi: z.boolean().default(false).describe('Open MPI, MPICH and compilers on every node.'),
       k3s: z.boolean().default(false).describe('Kubernetes (k3s), downloaded at build time.'),
       home: z

@@ -25,12 +25,18 @@ interface ConfigInputs {
   readonly memory?: number | undefined;
   /** See {@link JOB_LOGINS}. */
   readonly adoptsLogins?: boolean;
+  /** See {@link PRIVACY}. */
+  readonly isPrivate?: boolean;
   /** Job numbers begin above those that may have been given. */
   readonly firstJob?: number | undefined;
 }
 
 /** Of the layer `job_logins`: each job then needs a step that takes in the sessions of SSH. */
 export const JOB_LOGINS = '/etc/pam.d/clusteros-job-logins';
+
+/** Of the layer `privacy`. */
+export const PRIVACY = '/etc/systemd/system/clusteros-privacy.service';
+export const PRIVATE_DATA = 'PrivateData=jobs,usage';
 
 /** Where slurmd keeps its jobs and their scripts. */
 export const NODE_SPOOL = '/var/spool/slurmd';
@@ -111,6 +117,7 @@ export function renderSlurmConf(it: ConfigInputs): string {
     'MailProg=/bin/true',
     ...(it.firstJob === undefined ? [] : [`FirstJobId=${it.firstJob}`]),
     ...(it.adoptsLogins ? ['PrologFlags=Contain'] : []),
+    ...(it.isPrivate ? [PRIVATE_DATA] : []),
     ...(hasScratch(it.extra) ? SCRATCH_LINES : []),
     ...it.extra,
     `PartitionName=all Nodes=ALL Default=YES State=${state}`,

@@ -1,6 +1,6 @@
 /** What slurmdbd is configured with, and its clients: slurmdbd.conf(5), slurm.conf(5). Pure. */
 
-import { PORTS } from '../config.ts';
+import { PORTS, PRIVATE_DATA } from '../config.ts';
 
 export const ACCOUNTING = 'slurm-accounting';
 export const ACCOUNTING_ADDRESS = 4;
@@ -12,7 +12,11 @@ export const ACCOUNTING_PROGRAM = '/usr/sbin/slurmdbd';
  */
 export const CLUSTER_NUMBER = 2;
 
-export function renderSlurmdbdConf(it: { readonly hostName: string; readonly address: string }): string {
+export function renderSlurmdbdConf(it: {
+  readonly hostName: string;
+  readonly address: string;
+  readonly isPrivate?: boolean;
+}): string {
   return `# Written by node-agent.
 DbdHost=${it.hostName}
 DbdAddr=${it.address}
@@ -23,7 +27,7 @@ PidFile=/run/slurmdbd/slurmdbd.pid
 StorageType=accounting_storage/mysql
 StorageHost=localhost
 StorageUser=slurm
-`;
+${it.isPrivate ? `${PRIVATE_DATA}\n` : ''}`;
 }
 
 /** The lines by which slurmctld and every command finds it. */

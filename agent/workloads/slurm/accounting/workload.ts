@@ -4,7 +4,7 @@ import { clock, files, network, programs } from '../../../base/host.ts';
 import type { Role, RoleContext } from '../../../runtime/contract/workload.ts';
 import { answers } from '../answers.ts';
 import { clusterNameOf } from '../cluster-name.ts';
-import { PORTS } from '../config.ts';
+import { PORTS, PRIVACY } from '../config.ts';
 import { configFolder, slurm } from '../programs.ts';
 import {
   ACCOUNTING,
@@ -39,7 +39,8 @@ export const slurmAccounting: Role = {
     const { paths, address = '' } = context;
     const folder = configFolder(paths);
     await files.needFolder(folder, 0o750);
-    const server = renderSlurmdbdConf({ hostName: network.hostname(), address });
+    const isPrivate = files.markOf(PRIVACY) !== undefined;
+    const server = renderSlurmdbdConf({ hostName: network.hostname(), address, isPrivate });
     await files.writeVolatile(path.join(folder, 'slurmdbd.conf'), server, 0o640);
     await files.writeVolatile(clientFile(context), renderClientConf(clusterNameOf(context), address), 0o640);
   },

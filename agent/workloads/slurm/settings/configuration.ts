@@ -5,7 +5,7 @@ import { readRecord } from '../../../base/own-record.ts';
 import type { FoundCondition } from '../../../cluster/engine/controller.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { clusterNameOf } from '../cluster-name.ts';
-import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, JOB_SCRATCH, renderSlurmConf } from '../config.ts';
+import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, JOB_SCRATCH, PRIVACY, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
@@ -68,6 +68,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       ...additions,
       memory,
       adoptsLogins,
+      isPrivate: files.markOf(PRIVACY) !== undefined,
       cluster: clusterNameOf(context),
       hostName: network.hostname(),
       address: context.address ?? '',

@@ -2,6 +2,7 @@
 
 import asyncio
 import importlib
+import os
 import re
 import secrets
 
@@ -13,6 +14,11 @@ from traitlets import Bool, Dict, List, default
 JOB = 'jupyter-notebook'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
 PORTS = range(32768, 61000)
+# SLURM then shows a job only to its user.
+IS_PRIVATE = os.path.exists('/etc/systemd/system/clusteros-privacy.service')
+# A whole class must leave connections of the helper for logins.
+LOOKS = asyncio.Semaphore(8)
+ENDED = 'BF CA CD CG DL F NF OOM PR TO'.split()
 TITLES = {'cores': 'Processor cores', 'memory': 'Memory in GiB', 'hours': 'Ends after hours'}
 USUAL = {'cores': 1, 'memory': 2, 'hours': 8}
 
@@ -43,6 +49,8 @@ class Job:
 
     def __init__(self, notebook):
         self.notebook, self.user = notebook, notebook.user.name
+        # Whether SLURM said, at the last look, that the job which ran has ended.
+        self.has_ended = False
 
     async def create(self, chosen):
         answer = await ask_helper(do='start', user=self.user, environment=self.notebook.get_env(), **chosen)
@@ -51,15 +59,20 @@ class Job:
 
     async def look(self):
         """Its host, if it has one, and its state in words; None when it has ended."""
-        shown = await slurm('squeue', '--noheader', f'--user={self.user}', f'--name={JOB}', '--format=%T|%N|%r')
+        if IS_PRIVATE:
+            async with LOOKS:
+                shown = (await ask_helper(do='look', user=self.user)).get('shown')
+        else:
+            shown = await slurm('squeue', '--noheader', '--states=all', f'--user={self.user}', f'--name={JOB}', '--format=%A|%t|%N|%r')
         if shown is None:
             return None, 'SLURM does not answer, which may be a failover'
-        for state, node, reason in (line.split('|', 2) for line in shown.splitlines()):
-            if state == 'RUNNING':
-                self.notebook.node = node
+        for job, state, node, reason in (line.split('|', 3) for line in shown.splitlines()):
+            if state == 'R':
+                self.notebook.job, self.notebook.node = job, node
                 return f'{node}.clusteros.internal', f'The notebook starts on {node}'
-            if state != 'COMPLETING':
+            if state not in ENDED:
                 return None, f'Waits in the queue: {reason}'
+            self.has_ended |= job == self.notebook.job
 
     async def remove(self):
         return (await ask_helper(do='stop', user=self.user)).get('done')
@@ -73,15 +86,15 @@ class Notebook(Spawner):
     has_jobs = Bool(config=True, help='Whether the cluster has SLURM')
     # The id of the account if it is a pod.
     pod = None
-    # Where its last job ran.
-    node = None
+    # Its last job, and where that ran.
+    job = node = None
     message = 'Submitting the notebook'
 
     def get_state(self):
-        return {name: value for name, value in {'pod': self.pod, 'node': self.node}.items() if value}
+        return {name: value for name, value in {'pod': self.pod, 'job': self.job, 'node': self.node}.items() if value}
 
     def load_state(self, state):
-        self.pod, self.node = state.get('pod'), state.get('node')
+        self.pod, self.job, self.node = state.get('pod'), state.get('job'), state.get('node')
 
     async def place(self):
         if self.pod is None and self.has_jobs:
@@ -156,10 +169,11 @@ class Notebook(Spawner):
         # The agents end the jobs of an account that is disabled, but no pods.
         if self.pod and self.pod != id_of(self.user.name):
             return 0 if await place.remove() else None
-        # A queue that was restored after a crash may lack a job that runs.
-        if await place.look() or (self.server and await answers(self.server.ip, self.server.port)):
+        if await place.look():
             return None
-        return 0
+        # A queue that was restored after a crash may lack a job that runs. After a known end, anybody may have the port.
+        is_unknown = isinstance(place, Job) and not place.has_ended
+        return None if is_unknown and self.server and await answers(self.server.ip, self.server.port) else 0
 
     async def stop(self, now=False):
         place = await self.place()

@@ -1,6 +1,6 @@
 """
-What notebooks need root for, one request for each connection. The hub may have a password or link checked, and start and end the
-notebook of an account: nothing else, and for no user of the system. An account may have its own home directory made.
+What notebooks need root for, one request for each connection. The hub may have a password or link checked, and start, see
+and end the notebook of an account: nothing else, and for no user of the system. An account may have its own home directory made.
 """
 import hmac
 import json
@@ -60,6 +60,11 @@ def link(user, digest):
     return {'done': hmac.compare_digest(issued['digest'], digest) and time.time() < issued['until']}
 
 
+def look(user):
+    shown = as_user(user, ['squeue', '--noheader', '--states=all', '--me', f'--name={JOB}', '--format=%A|%t|%N|%r'])
+    return {'shown': shown.stdout} if shown.returncode == 0 else {}
+
+
 def stop(user):
     ended = as_user(user, ['scancel', f'--user={user.pw_name}', f'--name={JOB}'])
     return {'done': True} if ended.returncode == 0 else {'error': ended.stderr[-300:]}
@@ -89,7 +94,7 @@ def answer(asker, line):
         subprocess.run(['mkhomedir_helper', account(pwd.getpwuid(asker).pw_name).pw_name, '0077'], check=True)
         return {'done': True}
     request = json.loads(line)
-    do = {'login': login, 'link': link, 'start': start, 'stop': stop}[request.pop('do')]
+    do = {'login': login, 'link': link, 'look': look, 'start': start, 'stop': stop}[request.pop('do')]
     return do(account(request.pop('user')), **request)
 
 
