@@ -63,3 +63,22 @@ test('nft accepts the rules twice, keeps other tables, and shows one table of th
   assert.equal(status, 0, stderr);
   assert.equal(stdout, 'table inet other\ntable inet clusteros\n');
 });
+
+test("a user's server answers at the node's address, and only the system's at a service address", () => {
+  const program = `
+    process.setuid(Number(process.argv[1]));
+    const ask = (host) => fetch('http://' + host + ':8000', { signal: AbortSignal.timeout(3000) }).then(() => 'answers', () => 'silent');
+    require('node:http').createServer((_, response) => response.end()).listen(8000, async () => {
+      console.log(await ask('10.42.0.7'), await ask('10.42.255.5'));
+      process.exit();
+    });`;
+  const script =
+    'ip link set lo up; for a in 0.7 255.5; do ip address add 10.42.$a/32 dev lo; done; nft -f - && exec "$@"';
+  const served = (user) =>
+    spawnSync('unshare', ['--net', 'sh', '-c', script, 'sh', process.execPath, '-e', program, user], {
+      input: RULES,
+      encoding: 'utf8',
+    }).stdout;
+  assert.equal(served('20000'), 'answers silent\n');
+  assert.equal(served('900'), 'answers answers\n');
+});

@@ -1,5 +1,7 @@
+import { formatIPv4 } from '../../../settings/ipv4.ts';
 import type { Port } from '../../base/config/ports.ts';
 import type { Settings } from '../../base/config/settings.ts';
+import { parseRange, serviceBlockStart } from './range.ts';
 
 export const TABLE = 'inet clusteros';
 /** k3s connects its pods by it. */
@@ -62,7 +64,7 @@ table ${TABLE} {
 ${lines([...open, ...(isClosed ? [] : onlyByMesh(mesh, ports))])}	}
 	chain output {
 		type filter hook output priority filter; policy accept;
-		oifname "lo" accept
+${lines(noImpostors(mesh.range, ports))}		oifname "lo" accept
 		ct state established,related accept
 ${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `meta skuid ${ORDINARY_USERS}`)))}	}
 	chain forward {
@@ -71,6 +73,23 @@ ${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `meta skuid ${ORD
 ${lines(guarded.flatMap((port) => refuse(port, mesh.interface, `iifname "${PODS}"`)))}	}
 }
 `;
+}
+
+/**
+ * A user may listen on the port of a role before that role comes to this node, but never answers at a service address.
+ * Ranges stay open: MPI may use any address of the interface.
+ */
+function noImpostors(mesh: string, ports: readonly Port[]): string[] {
+  const range = parseRange(mesh);
+  const addresses = [serviceBlockStart(range), range.first + range.size - 1].map(formatIPv4).join('-');
+  const numbers = ports.flatMap(({ port, audience }) =>
+    audience === 'mesh' && typeof port === 'number' ? [port] : [],
+  );
+  if (numbers.length === 0) return [];
+  const served = [...new Set(numbers)].join(', ');
+  return [
+    `ip saddr ${addresses} tcp sport { ${served} } meta skuid ${ORDINARY_USERS} drop comment "service addresses"`,
+  ];
 }
 
 /** Wide ranges of the mesh come last, and open nothing that is for this node alone. */
