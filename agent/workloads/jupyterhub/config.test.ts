@@ -15,6 +15,7 @@ test('the hub gets every setting that its configuration reads', () => {
       selfArgv: ['/usr/local/bin/node-agent'],
       settings: DEFAULT_SETTINGS.workloads.jupyterhub,
       hasJobs: true,
+      fingerprint: '0123abcd',
     }),
   );
   assert.deepEqual(document.proxy, ['/usr/local/bin/node-agent', 'notebook-proxy', '--']);

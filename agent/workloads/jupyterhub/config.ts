@@ -15,10 +15,19 @@ interface HubInputs {
   readonly settings: Settings['workloads']['jupyterhub'];
   /** Whether the image has SLURM. */
   readonly hasJobs: boolean;
+  /** Of the cluster key. With another one the hub replaces its own secrets. */
+  readonly fingerprint: string;
 }
 
 /** JSON, which jupyterhub_config.py reads. */
-export function renderHubSettings({ address, stateFolder, selfArgv, settings, hasJobs }: HubInputs): string {
+export function renderHubSettings({
+  address,
+  stateFolder,
+  selfArgv,
+  settings,
+  hasJobs,
+  fingerprint,
+}: HubInputs): string {
   const { cores, memory, hours, idle, images, administrators } = settings;
   const document = {
     address,
@@ -31,6 +40,7 @@ export function renderHubSettings({ address, stateFolder, selfArgv, settings, ha
     images,
     administrators,
     hasJobs,
+    fingerprint,
     idleSeconds: idle * 60,
   };
   return `${JSON.stringify(document, undefined, 2)}\n`;

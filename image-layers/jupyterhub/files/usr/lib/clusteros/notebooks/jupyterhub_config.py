@@ -9,6 +9,7 @@ from sqlalchemy.orm import Session
 sys.path.insert(0, os.path.dirname(__file__))
 from clusteros_logins import Accounts
 from clusteros_notebooks import Notebook
+from clusteros_rotation import follow_cluster_key
 
 with open('/run/clusteros/jupyterhub/settings.json') as file:
     settings = json.load(file)
@@ -60,3 +61,6 @@ def save(session):
     with open(f'{saved}.new', 'wb') as copy:
         copy.write(whole)
     os.replace(f'{saved}.new', saved)
+
+
+follow_cluster_key(state, database, settings.get('fingerprint'), save)
