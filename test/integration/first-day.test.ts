@@ -12,7 +12,7 @@ import { depth } from '../depth.ts';
 
 const PASSWORD = 'a long password';
 const LIMIT_MS = 120_000;
-const skip = depth('first jobs, mail, wrong passwords and a shutdown', 6);
+const skip = depth('first jobs, mail, wrong passwords, a shutdown and home gather', 7);
 
 describe('the first day of a shared cluster', { skip }, () => {
   let room: Classroom;
@@ -30,7 +30,10 @@ describe('the first day of a shared cluster', { skip }, () => {
 
   before(async () => {
     room = await classroom('cosfirstday', '10.121');
+    // As in a cluster whose first account is older than its volume.
+    await node(1).must(['mv', '/run/clusteros/home/volume', '/run/volume']);
     await add('anna');
+    await node(1).must(['mv', '/run/volume', '/run/clusteros/home/volume']);
   });
   afterEach(cancel);
   after(() => room?.end());
@@ -144,5 +147,38 @@ describe('the first day of a shared cluster', { skip }, () => {
     assert.equal(await worker.must(['cat', '/home/anna/task', '/home/anna/script']), 'saved\nsaved\n');
     assert.equal(await queue('--states=all', `--jobs=${job}`, '--format=%T'), 'NODE_FAIL');
     await allIdle(room.cluster);
+  });
+
+  test('home gather loses no file, also of a node that is off, and a second one brings only changes', async () => {
+    await add('gus');
+    const on = (number, input) => node(number).must(['su', '-', 'gus', '-c', 'bash -e'], { input });
+    const gather = () => node(1).exec(['node-agent', 'home', 'gather', '--yes'], { timeoutMs: LIMIT_MS });
+    for (const number of [1, 2, 3])
+      await on(
+        number,
+        `mkdir work; echo ${number} >work/x; chmod 555 work; echo same >same; echo ${number} >'-n ${number}'`,
+      );
+    await on(2, "echo '# mine' >>.bashrc; ln -s /etc/shadow link; echo odd >$'a\\nb'; ln ./'-n 2' hard");
+    await node(2).must(['install', '--mode=0600', '/etc/hostname', '/home/gus/of-root']);
+    await node(3).powerCut();
+    await until('a file that gus cannot read is reported', async () =>
+      assert.match((await gather()).stderr, /not copied: gus on node2/),
+    );
+    await node(2).must(['chown', 'gus', '/home/gus/of-root']);
+    assert.match((await gather()).stdout, /Not copied from node3/);
+    await node(3).powerOn();
+    await until('node3 follows', async () =>
+      assert.equal(await on(1, 'cat work/x from-*/work*/x | sort; cat ./-n*'), '1\n2\n3\n1\n2\n3\n'),
+    );
+    assert.equal(
+      await on(
+        3,
+        'pwd; tail -1 .bashrc; readlink link; cat a?b of-root; stat -c %h hard; stat -c %a work; find -name same',
+      ),
+      '/home/shared/gus\n# mine\n/etc/shadow\nodd\nnode2\n2\n555\n./same\n',
+    );
+    await on(2, 'rm same; echo late >/home/gus/late');
+    assert.equal((await gather()).code, 0);
+    assert.equal(await on(1, 'test ! -e same; cat late /home/gus/same'), 'late\nsame\n');
   });
 });
