@@ -27,13 +27,13 @@ const UNVERIFIED: Readonly<
   'debian-12': { listed: [], unknown: [], files: [] },
   'ubuntu-24.04': {
     listed: words(`
-      amd64-microcode chrony dbus etcd-client g++ gfortran grub-common grub-pc-bin haproxy initramfs-tools
-      iproute2 iputils-ping iw kmod libatomic1 libndp-tools libnss-cache libnss-resolve libpam-slurm-adopt
-      linux-firmware linux-image-virtual make mandoc mariadb-client mariadb-server-core munge
-      nfs-kernel-server nftables openmpi-bin qemu-guest-agent quota rsync serf slurm-client slurmctld slurmdbd
-      sudo tzdata udev wireguard-go`),
+      amd64-microcode charliecloud-builders charliecloud-runtime chrony dbus etcd-client g++ gfortran
+      grub-common grub-pc-bin haproxy initramfs-tools iproute2 iputils-ping iw kmod libatomic1 libndp-tools
+      libnss-cache libnss-resolve libpam-slurm-adopt linux-firmware linux-image-virtual lmod make mandoc
+      mariadb-client mariadb-server-core munge nfs-kernel-server nftables openmpi-bin qemu-guest-agent quota
+      rsync serf slurm-client slurmctld slurmdbd sudo tzdata udev wireguard-go`),
     unknown: words(`
-      libopenmpi-dev systemd-sysv wireguard-tools wireless-regdb`),
+      libopenmpi-dev nano systemd-sysv wireguard-tools wireless-regdb`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target
@@ -42,10 +42,10 @@ const UNVERIFIED: Readonly<
   },
   'ubuntu-26.04': {
     listed: words(`
-      amd64-microcode bash-completion cloud-init etcd-server g++ gfortran haproxy initramfs-tools
-      intel-microcode iproute2 libatomic1 libmpich-dev libopenmpi-dev linux-firmware linux-image-virtual make
-      mariadb-client munge netbase netplan.io qemu-guest-agent quota rsync slurm-client slurmctld slurmd
-      systemd-sysv tzdata`),
+      amd64-microcode bash-completion charliecloud-builders cloud-init curl etcd-server g++ gfortran haproxy
+      initramfs-tools intel-microcode iproute2 libatomic1 libmpich-dev libopenmpi-dev linux-firmware
+      linux-image-virtual make mariadb-client munge nano netbase netplan.io pkgconf qemu-guest-agent quota
+      rsync slurm-client slurmctld slurmd systemd-sysv tzdata`),
     unknown: words(`
       wireguard-go wireguard-tools wireless-regdb`),
     files: words(`

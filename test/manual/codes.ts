@@ -177,7 +177,7 @@ export const CONDITIONS: readonly Meaning[] = [
   [['home.full'], 'the shared home directories are full'],
   [['home.no-quota', 'home.no-snapshot'], 'their file system has no quotas, or a snapshot of them failed'],
   [['home.not-created'], 'the local home directory of an account could not be created'],
-  [['home.missing'], 'the settings name shared home directories, and the image has no layer `home`'],
+  [['home.missing'], 'the cluster has shared home directories, and the image has no layer `home`'],
   [
     ['jupyterhub.no-image'],
     'notebooks cannot start: an image without SLURM needs `workloads.jupyterhub.images`',

@@ -59,7 +59,12 @@ export const workloadsSchema = z.strictObject({
       partitions: partitions
         .default({})
         .describe('additional partitions, each selecting nodes by label: fast: disk=ssd'),
-      user_jobs: most(10_000_000, 10_000).describe('maximum number of waiting and running jobs per user'),
+      user_jobs: z
+        .int()
+        .min(1)
+        .max(10_000_000)
+        .optional()
+        .describe('maximum number of waiting and running jobs per user; 10000, or the MaxJobCount in extra'),
       user_scripts: most(1_000_000, 128).describe('maximum size of all queued job scripts per user, in MiB'),
       extra: z.array(slurmLine).max(200).default([]).describe('additional lines for slurm.conf'),
     })

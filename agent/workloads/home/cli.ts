@@ -37,7 +37,7 @@ Jobs and shells that use a home directory during the switch lose write access to
     throw notMoved(printable(failure), `run the command again; ${old} is still the file server`);
   tell(context, options, {
     done: `${name} serves the home directories; all nodes are switching to it`,
-    note: `The old copy stays in ${HOME_STORE} on ${old}. Also set workloads.home.server to ${name}.`,
+    note: `The old copy stays in ${HOME_STORE} on ${old}. If workloads.home.server is set, change it to ${name}.`,
   });
 }
 

@@ -48,7 +48,7 @@ export const JOB_SCRATCH = 'job-scratch';
 export const SCRATCH_DISK = `TmpFS=${NODE_SPOOL}`;
 
 /** An operator's own scripts or folder replace ours. X11 needs a TmpFS that users can write to. */
-export function hasScratch(extra: readonly string[]): boolean {
+function hasScratch(extra: readonly string[]): boolean {
   return !extra.some((line) => /\b(TaskProlog|Epilog|TmpFS)\s*=|\bPrologFlags\s*=\s*\S*x11/i.test(line));
 }
 
@@ -57,6 +57,16 @@ const SCRATCH_LINES = [
   `Epilog=${JOB_SCRATCH}`,
   `TaskProlog=${NODE_SPOOL}/conf-cache/${JOB_SCRATCH}`,
 ];
+
+/** Of one user, who leaves as many places in the queue for the others. */
+export const USER_JOBS = 10_000;
+
+/** The size of the queue, if an operator has set it. */
+export function ownJobCount(extra: readonly string[]): number | undefined {
+  const [, count, kilo] =
+    [...extra.join('\n').matchAll(/\bMaxJobCount\s*=\s*"?(\d{1,10})(k?)/gi)].at(-1) ?? [];
+  return count === undefined ? undefined : Number(count) * (kilo ? 1024 : 1);
+}
 
 /** The log of ended jobs, written as each one ends: it lies with the state, so that it follows the controller. */
 export const ENDED_LOG = 'ended.log';
@@ -90,8 +100,7 @@ export function renderSlurmConf(it: ConfigInputs): string {
     // Nodes register and disappear dynamically, and get their configuration from here.
     `SlurmctldParameters=enable_configless,${RATE_LIMIT}`,
     'MaxNodeCount=1024',
-    // Twice the default of `user_jobs`.
-    ...(it.extra.some((line) => /\bMaxJobCount\s*=/i.test(line)) ? [] : ['MaxJobCount=20000']),
+    ...(ownJobCount(it.extra) === undefined ? [`MaxJobCount=${2 * USER_JOBS}`] : []),
     'TreeWidth=65533',
     'ReturnToService=2',
     'SlurmdTimeout=120',

@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import { DEFAULT_SETTINGS, type Settings } from '../../../base/config/settings.ts';
 import { embeddedScript, files } from '../../../base/host.ts';
+import { ownJobCount, USER_JOBS } from '../config.ts';
 import { JOB_SUBMIT_PLUGIN } from '../submission.ts';
 
 const USER_LIMITS = 'workloads/slurm/user-limits.lua.in';
@@ -11,7 +12,8 @@ export async function writeLiveFiles(
   folder: string,
   { mail, workloads }: Settings = DEFAULT_SETTINGS,
 ): Promise<void> {
-  const { user_jobs: jobs, user_scripts: mebibytes } = workloads['slurm-controller'];
+  const { user_jobs, user_scripts: mebibytes, extra } = workloads['slurm-controller'];
+  const jobs = user_jobs ?? ownJobCount(extra) ?? USER_JOBS;
   const limits = embeddedScript(USER_LIMITS)
     .replace('@JOBS@', String(jobs))
     .replace('@MIB@', String(mebibytes));
