@@ -72,7 +72,7 @@ describe('people share a new cluster', { skip }, () => {
   test('a container image runs as a job, without root', async () => {
     await as(
       'anna',
-      `mkdir -p root/bin root/etc; echo inside >root/etc/mark
+      `mkdir -p root/{bin,dev,etc,proc,sys,tmp}; touch root/etc/{passwd,group}; echo inside >root/etc/mark
        cp --parents /bin/cat $(ldd /bin/cat | grep -o '/[^ ]*') root; tar -C root -czf image.tar.gz .
        ch-convert image.tar.gz ./image`,
     );
@@ -103,7 +103,7 @@ describe('people share a new cluster', { skip }, () => {
   test('a flood of jobs or scripts is refused, and others still submit', async () => {
     await as(
       'ben',
-      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in 1 2 3 4 5; do sbatch --hold --wrap true; done; sleep 2',
+      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in 1 2 3 4 5; do sleep 1.1; sbatch --hold --wrap true; done',
     );
     await assert.rejects(as('ben', 'sbatch --wrap true'), /the limit is 20 jobs per user/);
     await as('anna', 'sbatch --wait --wrap true');
@@ -141,9 +141,10 @@ finally: print(count)' 2>/dev/null || true`;
     assert.match(await program.get('/hub/api/user'), /^HTTP\S+ 200/);
     const job = await as('anna', 'squeue -h -o %A');
     await node(1).must(['node-agent', 'key', 'rotate', '--yes'], { timeoutMs: 300_000 });
-    await until('she is out', async () =>
-      assert.match(await hub.get('/hub/home'), /^location: \/hub\/login/im),
-    );
+    await until('she is out', async () => {
+      room.authority = await node(1).must(['node-agent', 'ca', 'show']);
+      assert.match(await hub.get('/hub/home'), /^location: \/hub\/login/im);
+    });
     assert.match(await program.get('/hub/api/user'), /^HTTP\S+ 403/);
     const again = hubSession(t, room);
     await again.logIn('anna', PASSWORD);
