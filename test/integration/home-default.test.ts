@@ -1,12 +1,15 @@
 // needs: images, cpu 2, memory 3 GiB
-/** What containers cannot show of a cluster without settings: NFS, quotas, and the limits of cgroup v2. */
+/** What containers cannot show of a cluster without settings: NFS, quotas, Charliecloud, and the limits of cgroup v2. */
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import * as path from 'node:path';
 import { test } from 'node:test';
 import { newKey } from '../cluster/forming.ts';
 import { asUser, IN_TIME, mounted } from '../cluster/home/pair.ts';
 import { withMachines } from '../cluster/qemu/with-machines.ts';
 import { eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
+import { buildWithCli, TEST_IMAGES } from '../images.ts';
 
 const LONG = { timeoutMs: IN_TIME.deadlineMs };
 const nodeYaml = `consensus: { expect: 2, timers: slowest }
@@ -28,7 +31,11 @@ async function prints(machine, input, expected) {
 test('two machines share homes without a setting, and outlast their users', {
   skip: depth('default homes, scratch space and runaway logins, on two emulated machines', 12),
 }, async (t) => {
-  await withMachines(t, { machines: 2, seed: { key: newKey(), nodeYaml } }, async ({ machines }) => {
+  const folder = path.join(TEST_IMAGES, 'cosdevel');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(path.join(folder, 'cluster.yaml'), 'base: debian-13\nlayers: {devel: true}\n');
+  const { image } = await buildWithCli({ output: folder, cwd: folder, args: ['--target', 'qcow2'] });
+  await withMachines(t, { image, machines: 2, seed: { key: newKey(), nodeYaml } }, async ({ machines }) => {
     const isIdle = async () => assert.equal(await machines[0].must(['sinfo', '-h', '-o%D,%T']), '2,idle\n');
     await eventuallyHolds('both take jobs', isIdle, IN_TIME);
     const seen = await Promise.all(machines.map((it) => it.agentStatus()));
@@ -64,6 +71,12 @@ test('two machines share homes without a setting, and outlast their users', {
       await prints(voter, 'fallocate -l 9G large 2>&1', /quota exceeded/);
       for (const machine of machines) await leavesRoom(machine);
       await prints(voter, 'rm large; echo gone', /gone/);
+    });
+    await t.test('a container image runs as a job, without root', async () => {
+      const input = `mkdir root; cd root; mkdir bin dev etc proc sys tmp; touch etc/passwd etc/group; echo inside >mark
+        cp --parents /bin/cat $(ldd /bin/cat | grep -o '/[^ ]*') .; tar -czf ../image.tar.gz .; cd
+        ch-convert image.tar.gz ./image >&2; srun -N2 ch-run ./image -- /bin/cat /mark`;
+      await prints(voter, input, /^inside\ninside\n$/);
     });
     await t.test('a runaway process ends alone', async () => {
       await prints(

@@ -12,6 +12,7 @@ import { depth } from '../depth.ts';
 const PASSWORD = 'a long password';
 const LIMIT_MS = 120_000;
 const SCRATCH = '/var/spool/slurmd/scratch';
+const SHARED_CORES = 'PartitionName=notebooks Nodes=ALL OverSubscribe=FORCE:8';
 const skip = depth('shared homes, tools, scratch space, limits and privacy', 7);
 
 describe('people share a new cluster', { skip }, () => {
@@ -21,7 +22,7 @@ describe('people share a new cluster', { skip }, () => {
     machine.must(['su', '-', name, '-c', 'set -e; eval "$(cat)"'], { input, timeoutMs: LIMIT_MS });
   const until = (what, check) => eventuallyHolds(what, check, { deadlineMs: LIMIT_MS, everyMs: 1_000 });
   const cancel = async () => {
-    await node(1).must(['scancel', '--partition=all']);
+    for (const name of ['anna', 'ben']) await node(1).must(['scancel', `--user=${name}`]);
     await allIdle(room.cluster);
   };
   const startNotebook = async (hub) => {
@@ -35,7 +36,7 @@ describe('people share a new cluster', { skip }, () => {
   before(async () => {
     room = await classroom('cossharing', '10.122', {
       layers: { devel: true, privacy: true },
-      node: { workloads: { 'slurm-controller': { user_jobs: 20, user_scripts: 4 } } },
+      node: { workloads: { 'slurm-controller': { user_jobs: 20, user_scripts: 4, extra: [SHARED_CORES] } } },
     });
     for (const name of ['ben', 'anna'])
       await node(1).must(['node-agent', 'user', 'add', name, '--password'], { input: `${PASSWORD}\n` });
@@ -69,16 +70,6 @@ describe('people share a new cluster', { skip }, () => {
     assert.equal(await as('anna', job), '42\n');
   });
 
-  test('a container image runs as a job, without root', async () => {
-    await as(
-      'anna',
-      `mkdir -p root/{bin,dev,etc,proc,sys,tmp}; touch root/etc/{passwd,group}; echo inside >root/etc/mark
-       cp --parents /bin/cat $(ldd /bin/cat | grep -o '/[^ ]*') root; tar -C root -czf image.tar.gz .
-       ch-convert image.tar.gz ./image`,
-    );
-    assert.equal(await as('anna', 'srun -wnode2 ch-run ./image -- /bin/cat /etc/mark'), 'inside\n');
-  });
-
   test('each job has scratch space on a disk of each node, until it ends', async () => {
     const work =
       'cd $TMPDIR; head -c 300M /dev/zero >x; mkdir -p a/b; chmod 0 a; ln -s ~ home; stat -c %a:%n $PWD';
@@ -101,11 +92,11 @@ describe('people share a new cluster', { skip }, () => {
   });
 
   test('a flood of jobs or scripts is refused, and others still submit', async () => {
-    await as(
-      'ben',
-      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in 1 2 3 4 5; do sleep 1.1; sbatch --hold --wrap true; done',
-    );
-    await assert.rejects(as('ben', 'sbatch --wrap true'), /the limit is 20 jobs per user/);
+    const flood =
+      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in {1..8}; do sleep 1.1; sbatch --hold --wrap true; done';
+    await assert.rejects(as('ben', flood), /the limit is 20 jobs per user/);
+    // SLURM's table of jobs may lack those of one second.
+    assert.match(await as('ben', 'squeue -hr | wc -l'), /^2[01]$/m);
     await as('anna', 'sbatch --wait --wrap true');
     await as(
       'ben',
@@ -130,6 +121,19 @@ finally: print(count)' 2>/dev/null || true`;
     const look = 'squeue; ps -ef; systemctl status 2>&1; systemctl status user.slice 2>&1; true';
     assert.match(await as('anna', look), /987654/);
     assert.doesNotMatch(await as('ben', look), /987654/);
+  });
+
+  test('a notebook starts on a node whose cores other notebooks have', async (t) => {
+    await until('the partition exists', async () => assert.match(await as('ben', 'sinfo'), /notebooks/));
+    await as('ben', 'sbatch -pnotebooks -wnode2 -c $(sinfo -hn node2 -o %c) --mem=1G --wrap "sleep 900"');
+    await until('it runs', async () => assert.equal(await as('ben', 'squeue -ho %T'), 'RUNNING\n'));
+    const hub = hubSession(t, room);
+    await startNotebook(hub);
+    assert.equal(await node(1).must(['squeue', '-ho%P %T %N']), 'notebooks RUNNING node2\n'.repeat(2));
+    await cancel();
+    await until('the form is back', async () =>
+      assert.match(await hub.get('/hub/spawn'), /id="partition"><option value="notebooks"/),
+    );
   });
 
   test('a new cluster key ends logins and tokens, and the notebook continues', async (t) => {

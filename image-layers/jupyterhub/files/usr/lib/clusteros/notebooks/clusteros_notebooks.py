@@ -12,6 +12,8 @@ from tornado.web import HTTPError
 from traitlets import Bool, Dict, List, default
 
 JOB = 'jupyter-notebook'
+# Preferred if the operator has made it, usually to share cores.
+PARTITION = 'notebooks'
 # The range in which jobs may listen: agent/workloads/slurm/config.ts.
 PORTS = range(32768, 61000)
 # SLURM then shows a job only to its user.
@@ -53,6 +55,9 @@ class Job:
         self.has_ended = False
 
     async def create(self, chosen):
+        if not chosen['partition']:
+            names = (await slurm('sinfo', '--noheader', '--format=%R') or '').split()
+            chosen = {**chosen, 'partition': PARTITION if PARTITION in names else 'all'}
         answer = await ask_helper(do='start', user=self.user, environment=self.notebook.get_env(), **chosen)
         if not answer.get('done'):
             raise Refused(answer.get('error', 'SLURM does not answer: try again in a minute'))
@@ -131,12 +136,12 @@ class Notebook(Spawner):
         self.chosen = {
             name: number(TITLES[name], options.get(name, self.usual(name)), 1, most) for name, most in self.limits.items()
         }
-        image, partition = options.get('image'), str(options.get('partition', 'all'))
+        image, partition = options.get('image'), str(options.get('partition', ''))
         gpus = number('GPUs', options.get('gpus', 0), 0, 64)
         node = str(options.get('node', ''))
         if not re.fullmatch(r'[a-z0-9-]{0,63}', node):
             raise Refused('Node: expected one of the list')
-        if not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
+        if partition and not re.fullmatch(r'[a-z][a-z0-9_]{0,30}', partition):
             raise Refused('Partition: expected one of the list')
         if not (self.has_jobs or self.images):
             raise Refused('There is no container image for notebooks: ask your administrator')
@@ -192,7 +197,7 @@ async def node_field(last):
 
 async def job_fields():
     shown = await slurm('sinfo', '--noheader', '--format=%R %G') or 'all'
-    names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != 'all', name))
+    names = sorted({line.split()[0] for line in shown.splitlines()}, key=lambda name: (name != PARTITION, name != 'all', name))
     gpus = max(map(int, re.findall(r'gpu:(?:[^:,(\s]+:)?(\d+)', shown)), default=0)
     fields = [number_field('gpus', 'GPUs', 0, gpus, 0)] if gpus else []
     return [*fields, choice_field('partition', 'Partition of SLURM', {name: name for name in names})]
