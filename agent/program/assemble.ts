@@ -128,6 +128,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     units,
     channel: discovery.channel,
     mayRestart: () => keyChanges?.mayRestart() ?? false,
+    isWaiting: () => keyChanges?.isWaiting() ?? false,
     past: discovery.past,
     isUsed: () => isAnyUsed(installed(WORKLOADS), paths),
   });
@@ -196,6 +197,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     consensus,
     self,
     tellWorkloads: createKeyNews(installed(WORKLOADS), clock.monotonicMs),
+    registry: () => store.get('registry'),
     clusterName: () => store.get('facts')?.settings.settings?.cluster.name ?? '',
     events,
     log,

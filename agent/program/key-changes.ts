@@ -1,11 +1,16 @@
+import { expected } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
+import { KEYS } from '../base/records/keys.ts';
+import { createApplicant } from '../cluster/admission/applicant.ts';
 import { createEnrolServer, ENROL_KIND } from '../cluster/admission/enrol.ts';
 import { enrolmentController } from '../cluster/admission/enrolment.ts';
 import { keptEvictionsController } from '../cluster/admission/kept-evictions.ts';
 import { tokenClock } from '../cluster/admission/token-clock.ts';
 import { createTokenStore, type TokenEtcd } from '../cluster/admission/token-store.ts';
+import { answerApplicant, application } from '../cluster/admission/waiting.ts';
 import type { KeyHolder } from '../cluster/cluster-key/held-keys.ts';
 import { createLastVoters } from '../cluster/cluster-key/last-voters.ts';
+import { lockOutController } from '../cluster/cluster-key/lock-out.ts';
 import { answerRekey } from '../cluster/cluster-key/rekey.ts';
 import { rekeyController } from '../cluster/cluster-key/rekey-controller.ts';
 import { rotationController } from '../cluster/cluster-key/rotation-controller.ts';
@@ -16,6 +21,7 @@ import type { PeerChannel } from '../cluster/discovery/channel/channel.ts';
 import type { Refusals } from '../cluster/discovery/refusals.ts';
 import type { Controller } from '../cluster/engine/controller.ts';
 import type { Events } from '../cluster/events/recorder.ts';
+import type { Registry } from '../cluster/registry/registry.ts';
 import { bootedAtMs } from '../cluster/time/booted-at.ts';
 import { caKeysOf, gossipKeys, keyInForce, keysInUse } from '../node/identity/key-uses.ts';
 import { fingerprint } from '../node/identity/keys.ts';
@@ -29,10 +35,12 @@ interface KeyChangeDeps {
     readonly channel: PeerChannel;
     readonly addressesHeard: { list(): readonly AddressHeard[] };
     readonly refusals: Refusals;
+    forgetCards(): void;
   };
   readonly gossip: { holdsKeys(keys: readonly Uint8Array[]): Promise<boolean> };
   readonly consensus: { hasApplied(caKeys: readonly Uint8Array[]): boolean };
   readonly self: () => string | undefined;
+  readonly registry: () => Registry | undefined;
   readonly clusterName: () => string;
   readonly events: Pick<Events, 'record'>;
   readonly log: Log;
@@ -51,6 +59,8 @@ export interface KeyChanges {
   readonly controllers: readonly Controller[];
   /** Etcd may be started again for new certificates now: during our turn, and after the key was replaced. */
   mayRestart(): boolean;
+  /** For admission to a closed cluster. */
+  isWaiting(): boolean;
 }
 
 /** etcd has this long to start again after the key was replaced; then it waits for its turn like any other. */
@@ -61,45 +71,27 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
   const { keys, etcd, events, log, now, random } = deps;
   const { channel, addressesHeard, refusals } = deps.discovery;
   let replacedMs = Number.NEGATIVE_INFINITY;
-  const enrolServer = createEnrolServer({
-    tokens: createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes }),
-    clusterKey: () => keys.now()?.current,
-    clusterName: deps.clusterName,
-    isRotating: async () => {
-      const phase = (await readRotation(etcd))?.rotation.phase;
-      return phase !== undefined && phase !== 'done';
-    },
-  });
-  channel.handle(ENROL_KIND, async (peer) => {
-    const answer = await enrolServer(peer.token, peer.id);
-    if ('refused' in answer) refusals.record(peer.address, 'token', answer.refused);
-    else
+  answerPeers(deps);
+  const applicant = createApplicant({
+    ...{ channel, refusals, now, random, addressesHeard: addressesHeard.list },
+    async take(key) {
+      await keys.adopt({ key });
+      // Those of other waiting machines: they would be peers of this node's mesh.
+      deps.discovery.forgetCards();
+      replacedMs = now();
       events.record({
         kind: 'node.enrolled',
-        summary: `sent the cluster key to the machine at ${peer.address}, which enrolled with the token ${peer.token}`,
-        node: peer.id,
-        details: { address: peer.address, token: peer.token },
+        summary: 'this node was admitted and received the cluster key',
       });
-    return answer;
-  });
-  channel.handle(REKEY, async ({ id, replacedKey, address }) => {
-    const fingerprints = () => {
-      const held = keys.now();
-      return held === undefined ? [] : keysInUse(held).map(fingerprint);
-    };
-    const answer = await answerRekey({ etcd, fingerprints }, id, replacedKey);
-    events.record({
-      kind: 'key.given',
-      summary: `sent the new cluster key to a node at ${address} that missed the rotation`,
-      node: id,
-      details: { address, from: replacedKey, to: answer.newFingerprint },
-    });
-    return answer;
+    },
   });
   const common = { keys, events, log, now, random };
   return {
     mayRestart: () => keys.now()?.next !== undefined || now() - replacedMs < REPLACED_MS,
+    isWaiting: applicant.isWaiting,
     controllers: [
+      applicant.controller,
+      lockOutController(deps),
       keptEvictionsController({ etcd, state: deps.state, events, wallClock: deps.wallClock }),
       tokenClock({ etcd, state: deps.state, wallClock: deps.wallClock, bootedAtMs, now: deps.now }),
       rotationController({
@@ -131,4 +123,52 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
       }),
     ],
   };
+}
+
+/** What machines without the current key may ask for. */
+function answerPeers(deps: KeyChangeDeps): void {
+  const { keys, etcd, events } = deps;
+  const { channel, refusals } = deps.discovery;
+  const isRotating = async () => {
+    const phase = (await readRotation(etcd))?.rotation.phase ?? 'done';
+    return phase !== 'done' || (await etcd.range(KEYS.lockOut)).kvs.length > 0;
+  };
+  const enrolServer = createEnrolServer({
+    tokens: createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes }),
+    clusterKey: () => keys.now()?.current,
+    clusterName: deps.clusterName,
+    isRotating,
+  });
+  channel.handle(ENROL_KIND, async (peer) => {
+    const answer = await enrolServer(peer.token, peer.id);
+    if ('refused' in answer) refusals.record(peer.address, 'token', answer.refused);
+    else
+      events.record({
+        kind: 'node.enrolled',
+        summary: `sent the cluster key to the machine at ${peer.address}, which enrolled with the token ${peer.token}`,
+        node: peer.id,
+        details: { address: peer.address, token: peer.token },
+      });
+    return answer;
+  });
+  channel.handle(REKEY, async ({ id, replacedKey, address }, body) => {
+    const [name, registry] = [application.safeParse(body).data?.applicant, deps.registry()];
+    if (name !== undefined && registry?.admission?.closed) {
+      const key = async () => ((await isRotating()) ? undefined : keys.now()?.current);
+      const answered = answerApplicant(etcd, registry, { id, name, address }, key);
+      return answered.catch((error) => expected(error, 'etcd.') ?? { closed: true });
+    }
+    const fingerprints = () => {
+      const held = keys.now();
+      return held === undefined ? [] : keysInUse(held).map(fingerprint);
+    };
+    const answer = await answerRekey({ etcd, fingerprints }, id, replacedKey);
+    events.record({
+      kind: 'key.given',
+      summary: `sent the new cluster key to a node at ${address} that missed the rotation`,
+      node: id,
+      details: { address, from: replacedKey, to: answer.newFingerprint },
+    });
+    return answer;
+  });
 }

@@ -12,6 +12,7 @@ export const CONDITIONS: readonly Meaning[] = [
     'no member has accepted the token of this node yet; the evidence lists who was asked, and the result',
   ],
   [['key.corrupted', 'key.mode', 'key.owner'], 'the key file is damaged, or readable by others'],
+  [['admission.waiting'], 'the cluster is closed, and this machine waits for `node-agent admit`'],
   [
     ['key.replaced'],
     'the cluster key changed while this node was off; it asks for the new one automatically',

@@ -19,6 +19,11 @@ export const KEYS = {
   tokenLife: (id: string) => `${PREFIX}token-lives/${id}`,
   tokenUse: (id: string, node: string) => `${PREFIX}token-uses/${id}/${node}`,
   evicted: (id: string) => `${PREFIX}evicted/${id}`,
+  admission: `${PREFIX}admission/state`,
+  /** The cluster key must be replaced, for the nodes that registered before this key was created. */
+  lockOut: `${PREFIX}admission/lock-out`,
+  /** Bound to a lease: a machine with an old seed asks to join. */
+  waiting: (id: string) => `${PREFIX}waiting/${id}`,
   /** The step that the cluster agreed on. */
   agreedTimers: `${PREFIX}timers/agreed`,
   /** Node id of the voter that may restart its etcd for it. */

@@ -85,7 +85,15 @@ export const timersAgreement = z.object({
 });
 
 /** Older ones have no name. */
-export const evictedRecord = z.object({ name: nodeName.optional() });
+export const evictedRecord = z.object({ name: nodeName.optional(), meshKey: base64(64).optional() });
+
+export const admissionRecord = z.object({
+  closed: z.boolean(),
+  /** Of replaced cluster keys, which seeds may hold: enough for a machine to ask for admission, and for nothing else. */
+  seeds: z.array(z.object({ fingerprint: z.string().max(8), channel: base64(64) })).max(32),
+});
+
+export const waitingRecord = z.object({ name: nodeName, address: z.string().max(64), admitted: z.boolean() });
 
 export const labelsRecord = z.object({ changes: labelChangesSchema });
 

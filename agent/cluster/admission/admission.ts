@@ -18,10 +18,16 @@ interface AdmissionDeps {
  * of its mesh, and the leader takes its vote.
  *
  * @param node id
+ * @param closing for the same transaction, if the cluster key is to be replaced
  * @throws AgentError `evict.self`; EtcdError without a quorum
  */
-export async function evict(deps: AdmissionDeps, node: string, request: EvictRequest = {}): Promise<Done> {
-  const { name, revokeTokens = false } = request;
+export async function evict(
+  deps: AdmissionDeps,
+  node: string,
+  request: EvictRequest = {},
+  closing: readonly Op[] = [],
+): Promise<Done> {
+  const { name, meshKey, revokeTokens = false } = request;
   if (node === deps.self()) {
     throw new AgentError({
       code: 'evict.self',
@@ -30,15 +36,15 @@ export async function evict(deps: AdmissionDeps, node: string, request: EvictReq
       fix: 'run node-agent leave, or run evict on another node',
     });
   }
-  const value = JSON.stringify({ at: deps.now().toISOString(), by: deps.self(), name });
+  const value = JSON.stringify({ at: deps.now().toISOString(), by: deps.self(), name, meshKey });
   const key = KEYS.evicted(node);
   const tokens: readonly Op[] = revokeTokens
     ? END_TOKENS
     : [{ kind: 'range', key: KEYS.tokenLife(''), prefix: true, keysOnly: true }];
   const { succeeded, responses } = await deps.etcd.txn({
     compare: [{ key, target: 'create', value: '0' }],
-    success: [...tokens, { kind: 'put', key, value }],
-    failure: tokens,
+    success: [...tokens, { kind: 'put', key, value }, ...closing],
+    failure: [...tokens, ...closing],
   });
   // Serf only shows it sooner: all nodes refuse the evicted one anyway.
   const pruned = await deps.forceLeave(node).then(
@@ -50,10 +56,15 @@ export async function evict(deps: AdmissionDeps, node: string, request: EvictReq
     note: [
       `${pruned ? '' : 'Gossip still lists it for a while. '}To let it return: node-agent readmit ${name ?? node}.`,
       ...tokenNote(responses[0]),
-      'It still knows the cluster key. To replace the key: node-agent key rotate.',
+      closing.length > 0
+        ? CLOSED
+        : 'It still knows the cluster key. To replace the key: node-agent key rotate.',
     ].join('\n'),
   };
 }
+
+export const CLOSED = `The cluster key is being replaced; node-agent status shows when that is done.
+New machines now need a token, or node-agent admit with the code on their console.`;
 
 /** It may have read tokens, or made some. */
 function tokenNote(response: OpResult | undefined): string[] {
@@ -75,7 +86,7 @@ export async function readmit({ etcd }: AdmissionDeps, node: string): Promise<Do
   if (succeeded) {
     return {
       done: `${node} is readmitted`,
-      note: 'It joins automatically; if the cluster key was rotated, it needs the new one first.',
+      note: 'It joins automatically; if it does not, see node-agent status there.',
     };
   }
   throw new AgentError({

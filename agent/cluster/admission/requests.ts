@@ -39,4 +39,6 @@ export interface EvictRequest {
   readonly name?: string | undefined;
   /** End every enrolment token in the same transaction. */
   readonly revokeTokens?: boolean | undefined;
+  /** From its card: a later cluster key can be sealed for it when it is readmitted. */
+  readonly meshKey?: string | undefined;
 }

@@ -20,7 +20,7 @@ export interface KeyHolder {
    * Replace the old key by the new one. The old one is recorded first, so that after a power cut at any moment either
    * key is in use, and nodes that were off can still get the new one.
    */
-  adopt(next: NextKey): Promise<void>;
+  adopt(next: Pick<NextKey, 'key'>): Promise<void>;
   forgetNext(): Promise<void>;
   /** Note that a rotation was reached, before its key is held. */
   reach(mark: RotationMark): Promise<void>;

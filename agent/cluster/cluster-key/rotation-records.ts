@@ -80,10 +80,7 @@ export async function beginRotation(
     newFingerprint: fingerprint(newKey),
     startedAt: now.toISOString(),
   };
-  for (const { id, meshKey } of recipients) {
-    const sealed = seal(newKey, Buffer.from(meshKey, 'base64'), rotation.id, random(32));
-    await etcd.put(sealedKey(rotation.id, id), sealed);
-  }
+  for (const recipient of recipients) await addRecipient(etcd, rotation.id, recipient, newKey, random(32));
   const { succeeded, responses } = await etcd.txn({
     compare: [{ key: ROTATION_KEY, target: 'mod', value: before?.revision ?? '0' }],
     success: [
@@ -109,6 +106,17 @@ export async function takeSealed(
 ): Promise<Buffer | undefined> {
   const [kv] = (await etcd.range(sealedKey(rotation.id, self))).kvs;
   return kv && openCopy(kv.value, rotation, meshPrivateKey);
+}
+
+/** Adds a recipient to a rotation, also to one that is done. */
+export async function addRecipient(
+  etcd: Pick<RotationEtcd, 'put'>,
+  rotation: string,
+  { id, meshKey }: Recipient,
+  key: Buffer,
+  ephemeral: Buffer,
+): Promise<void> {
+  await etcd.put(sealedKey(rotation, id), seal(key, Buffer.from(meshKey, 'base64'), rotation, ephemeral));
 }
 
 /** The new key in a sealed copy; undefined when it is not ours or not that key. Never throws. Pure. */

@@ -72,7 +72,7 @@ export async function holdNextKey(state: string, { rotation, phase, key }: NextK
  * Put the new key in the old one's place. Between the two steps both files hold it, which means the same as
  * afterwards.
  */
-export async function adoptNextKey(state: string, next: NextKey): Promise<void> {
+export async function adoptNextKey(state: string, next: Pick<NextKey, 'key'>): Promise<void> {
   await files.writeDurable(keyFile(state), `${next.key.toString('base64')}\n`, 0o600);
   await forgetNextKey(state);
 }

@@ -46,7 +46,7 @@ export interface ConsensusPart {
 const KINDS: readonly FoundingKind[] = ['promise', 'adopt'];
 
 /** Consensus on this node: whether there is a cluster, the node's place in it, and the duties beside its leader. */
-export function createConsensus(deps: LifeDeps): ConsensusPart {
+export function createConsensus(deps: LifeDeps & { readonly isWaiting?: () => boolean }): ConsensusPart {
   const { paths, log, channel, past } = deps;
   let life: Life | undefined;
   let leaving = false;
@@ -67,6 +67,9 @@ export function createConsensus(deps: LifeDeps): ConsensusPart {
     if (inputs === undefined) return {};
     if (life?.identity.id !== inputs.identity.id) life = await beginLife(deps, inputs.identity, inputs);
     nudge = view.nudge;
+    // A machine that waits for admission founds nothing.
+    if (deps.isWaiting?.() && life.keeper.now().genesis === undefined)
+      return { ...last, conditions: [], againMs: SOON_MS };
     return life.pass(inputs, view.get('registry')?.evicted ?? []);
   }
 

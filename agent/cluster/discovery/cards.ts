@@ -30,6 +30,8 @@ export interface Cards {
   readonly controller: Controller;
   /** The final check of an authenticated peer: it counts as present, or is refused. */
   admit(peer: Peer): Promise<Refused | undefined>;
+  /** Drops all cards. Nodes with this node's key show theirs again. */
+  forget(): void;
   /** The highest sequence of our own cards that others have shown us; 0 when none. */
   ownSequence(): number;
   /** Whether a node has accepted our identity in this run, and how many cards of others there are. */
@@ -84,6 +86,10 @@ export function createCards(deps: CardsDeps): Cards {
   const caller = createCaller({ exchange, ended: () => nudge(), log, now, random: deps.random });
 
   return {
+    forget() {
+      table = new Map();
+      nudge();
+    },
     ownSequence: () => ownSequence,
     asked: () => ({ answered: answered && !disputed, known: loaded ? table.size : undefined }),
     async admit(peer) {

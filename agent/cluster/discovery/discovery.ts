@@ -60,6 +60,7 @@ export interface Discovery {
   readonly clones: Clones;
   /** Whether other nodes know a newer past of this one than its disk. */
   readonly past: OwnPast;
+  readonly forgetCards: () => void;
   readonly instance: string;
 }
 
@@ -90,7 +91,10 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     const [newest, ...others] = keys(current);
     if (newest === undefined) return { ...seen, keys: [] };
     const card = seen.card && renewMac(seen.card, newest.card);
-    const retired = inTime(current.get('clusterKey')?.previous ?? [], wallClock());
+    const retired = [
+      ...inTime(current.get('clusterKey')?.previous ?? [], wallClock()),
+      ...(seen.retired ?? []),
+    ];
     return { ...seen, card, keys: [newest, ...others], retired };
   };
   const channel: PeerChannel = createPeerChannel({
@@ -157,6 +161,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     addressesHeard,
     clones,
     past,
+    forgetCards: cards.forget,
     instance,
   };
 }
@@ -231,6 +236,7 @@ function selfFrom(view: View, keys: readonly DiscoveryKey[]): ChannelSelf | unde
     card,
     keys,
     tokens: tokensOf(registry),
+    retired: registry?.admission?.seeds.map((it) => ({ ...it, channel: Buffer.from(it.channel, 'base64') })),
     evicted: new Set(registry?.evicted ?? []),
     range: self.settings.mesh.range,
   };

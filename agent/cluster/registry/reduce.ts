@@ -4,6 +4,7 @@ import { PREFIX } from '../../base/records/keys.ts';
 import {
   accountName,
   accountRecord,
+  admissionRecord,
   evictedRecord,
   groupRecord,
   holderRecord,
@@ -22,6 +23,7 @@ import {
   tokenId,
   tokenRecord,
   VALUE_LIMIT,
+  waitingRecord,
 } from '../../base/records/records.ts';
 import type { Agreement, Report } from '../timers/agree.ts';
 import type {
@@ -34,6 +36,7 @@ import type {
   Registry,
   RoleReport,
   Token,
+  Waiting,
 } from './registry.ts';
 
 /** What the reducer needs of etcd's key-value. */
@@ -83,6 +86,9 @@ interface Found {
   readonly users: Account[];
   readonly groups: AccountGroup[];
   readonly first: string[];
+  readonly waiting: Waiting[];
+  admission?: Registry['admission'] | undefined;
+  locksOut?: true;
   nextId?: number | undefined;
   accountsRevision?: string;
   agreed?: Agreement | undefined;
@@ -106,6 +112,7 @@ function nothingFound(): Found {
     users: [],
     groups: [],
     first: [],
+    waiting: [],
   };
 }
 
@@ -179,6 +186,15 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
         found.reports.push([id, report]) > 0
       );
     },
+    admission: (name, { value }) => {
+      if (name === 'lock-out') found.locksOut = true;
+      if (name === 'state') found.admission = parseValue(admissionRecord, value);
+      return name !== 'state' || found.admission !== undefined;
+    },
+    waiting: (id, { value }) => {
+      const record = parseValue(waitingRecord, value);
+      return matches(nodeId, id) && record !== undefined && found.waiting.push({ id, ...record }) > 0;
+    },
     tokens: (id, { value }) => {
       const record = parseValue(tokenRecord, value);
       return matches(tokenId, id) && record !== undefined && found.tokens.push({ id, ...record }) > 0;
@@ -190,7 +206,7 @@ function sorted(found: Found): Registry {
   const { nodes, addresses, names, labels, evicted, evictedNames, tokens } = found;
   const { holders, moves, roleReports, kept } = found;
   const { nextId, accountsRevision: revision, users, groups, first } = found;
-  const { agreed, turn, reports } = found;
+  const { agreed, turn, reports, admission, locksOut, waiting } = found;
   return {
     nodes: nodes.sort(by(({ id }) => id)),
     addresses: Object.fromEntries(addresses.sort(by(([ip]) => ip))),
@@ -201,6 +217,9 @@ function sorted(found: Found): Registry {
       ? {}
       : { evictedNames: Object.fromEntries(evictedNames.sort(by(([id]) => id))) }),
     tokens: tokens.sort(by(({ id }) => id)),
+    ...(admission && { admission }),
+    ...(locksOut && { locksOut }),
+    ...(waiting.length === 0 ? {} : { waiting: waiting.sort(by(({ id }) => id)) }),
     ...(moves.length === 0 ? {} : { moves: Object.fromEntries(moves.sort(by(([role]) => role))) }),
     ...(roleReports.length === 0
       ? {}

@@ -1,4 +1,6 @@
+import type * as z from 'zod';
 import type { LabelChanges, Labels } from '../../base/config/labels.ts';
+import type { admissionRecord, waitingRecord } from '../../base/records/records.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
 import type { Agreement, Report } from '../timers/agree.ts';
 
@@ -14,6 +16,12 @@ export interface Registry {
   /** What evicted nodes were called: their cards and records are gone. */
   readonly evictedNames?: Readonly<Record<string, string>>;
   readonly tokens: readonly Token[];
+  /** Absent in a cluster that an older agent founded, until its operator closes it. */
+  readonly admission?: z.infer<typeof admissionRecord>;
+  /** See `KEYS.lockOut`. */
+  readonly locksOut?: true;
+  /** Absent while no machine waits. */
+  readonly waiting?: readonly Waiting[];
   /** Roles on their way, by role; absent while there are none. */
   readonly moves?: Readonly<Record<string, Move>>;
   /** What holders report of the work of their roles, by role; absent while there is nothing. */
@@ -32,6 +40,8 @@ export interface Registry {
     readonly reports: Readonly<Record<string, Report>>;
   };
 }
+
+export type Waiting = z.infer<typeof waitingRecord> & { readonly id: string };
 
 export interface RegisteredNode {
   readonly id: string;

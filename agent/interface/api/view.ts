@@ -23,6 +23,12 @@ export interface ClusterView {
     /** Of the key in use, from the moment at which it is. */
     readonly keyFingerprint?: string | undefined;
   };
+  /** Absent in a cluster that an older agent founded, until it is closed. */
+  readonly admission?: {
+    /** `closing` while the cluster key is being replaced. */
+    readonly state: 'open' | 'closing' | 'closed';
+    readonly waiting: readonly { readonly name: string; readonly address: string }[];
+  };
   readonly gossip: {
     readonly running: boolean;
     readonly advertise: string | undefined;
@@ -176,6 +182,7 @@ export function viewOf(snapshot: ClusterSnapshot, nowMs: number, now: Date): Clu
       answerMs: stepOf(slowestOf([snapshot.timers.step, snapshot.timers.need]) ?? snapshot.timers.step)
         .answerMs,
     },
+    ...admissionOf(snapshot),
     members,
     roles: rolesOf(snapshot, nameOf, isoOf),
     workloads: workloadsOf(snapshot, isoOf),
@@ -248,4 +255,17 @@ function cardsById(
 ): Map<string, Card> {
   const all = [...nodes.map(({ signed }) => signed), ...cards.map(({ signed }) => signed), ...own];
   return new Map(all.flatMap((signed) => shownCard(signed) ?? []).map((card) => [card.id, card]));
+}
+
+function admissionOf({ registry }: ClusterSnapshot): Pick<ClusterView, 'admission'> {
+  if (registry?.admission === undefined) return {};
+  const waiting = (registry.waiting ?? []).flatMap(({ name, address, admitted }) =>
+    admitted ? [] : [{ name, address }],
+  );
+  return {
+    admission: {
+      state: registry.locksOut ? 'closing' : registry.admission.closed ? 'closed' : 'open',
+      waiting,
+    },
+  };
 }

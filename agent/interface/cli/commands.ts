@@ -6,6 +6,7 @@ const waits = (usual: string) =>
 export const CLUSTER_COMMANDS: CommandSet = {
   groups: {
     token: 'manage enrolment tokens, which let machines join without the cluster key',
+    admission: 'decide which machines may join',
     role: 'move or restore a role',
     key: 'show or replace the cluster key',
     snapshot: "save and list snapshots of the cluster's data",
@@ -87,10 +88,15 @@ export const CLUSTER_COMMANDS: CommandSet = {
     },
     {
       name: 'evict',
-      summary: 'remove a node from the cluster and block it from rejoining',
+      summary: 'remove a node, close the cluster, and replace the cluster key',
       args: '<node>',
-      options: [['--revoke-tokens', 'revoke all enrolment tokens too'], waits('0'), YES],
-      examples: ['sudo node-agent evict node-3', 'sudo node-agent evict 7Yk2 --yes --revoke-tokens'],
+      options: [
+        ['--keep-key', 'only remove the node; use when its disk is in safe hands'],
+        ['--revoke-tokens', 'revoke all enrolment tokens too'],
+        waits('0'),
+        YES,
+      ],
+      examples: ['sudo node-agent evict node-3', 'sudo node-agent evict 7Yk2 --yes --keep-key'],
       load: async () => (await import('./membership.ts')).evict,
     },
     {
@@ -99,6 +105,20 @@ export const CLUSTER_COMMANDS: CommandSet = {
       args: '<node>',
       examples: ['sudo node-agent readmit node-3'],
       load: async () => (await import('./membership.ts')).readmit,
+    },
+    {
+      name: 'admission close',
+      summary: 'replace the cluster key, so that seeds no longer admit machines',
+      options: [YES],
+      examples: ['sudo node-agent admission close'],
+      load: async () => (await import('./membership.ts')).admissionClose,
+    },
+    {
+      name: 'admit',
+      summary: 'let a machine join a closed cluster, by the code on its console',
+      args: '<code...>',
+      examples: ['sudo node-agent admit 7K2M-X9QD-4TNB'],
+      load: async () => (await import('./membership.ts')).admit,
     },
     {
       name: 'label',

@@ -3,8 +3,10 @@ import { clock } from '../../base/host.ts';
 import { confirm, isYes } from '../../base/terminal/confirm.ts';
 import { printable } from '../../base/terminal/table.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
+import { ask } from '../api/client.ts';
 import { parseDuration } from '../api/since.ts';
-import type { MemberView } from '../api/view.ts';
+import type { MemberView, StatusDocument } from '../api/view.ts';
+import { admitMachine, closeAdmission } from '../operations/admission.ts';
 import {
   addJoinAddress,
   evictNode,
@@ -25,12 +27,15 @@ import {
 } from './context.ts';
 import { tokenTable } from './token.ts';
 
+const STATUS_MS = 60_000;
+
 interface LeaveOptions extends YesOptions {
   readonly wait: string;
 }
 
 interface EvictOptions extends LeaveOptions {
   readonly revokeTokens?: boolean;
+  readonly keepKey?: boolean;
 }
 
 interface JoinOptions extends Options {
@@ -81,15 +86,49 @@ async function finishOwnWork(context: Context, wait: Removal['wait'] | undefined
 /** The node is resolved first, so that a confirmation applies to one node; its id is sent. */
 export async function evict(context: Context, options: EvictOptions, [node = '']: readonly string[]) {
   const wait = waitOf(options);
-  const member = findMember(await askMembers(context), node);
+  const members = await askMembers(context);
+  const member = findMember(members, node);
+  const { admission } = await ask<StatusDocument>(context.paths.socket, '/v1/status', STATUS_MS);
+  const replaceKey = admission !== undefined && !options.keepKey;
+  const closes = replaceKey
+    ? `\n${aboutClosing(members.filter((it) => it !== member))}\nIf it is only broken, and you have its disk, use --keep-key.`
+    : '';
   await confirm(context, options.yes, {
-    about: `${described(member)} will be removed from the cluster and cannot rejoin until it is readmitted.`,
-    command: `node-agent evict ${member.id}`,
+    about: `${described(member)} will be removed from the cluster and cannot rejoin until it is readmitted.${closes}`,
+    command: `node-agent evict ${member.id}${options.keepKey ? ' --keep-key' : ''}`,
   });
-  const revokeTokens = options.revokeTokens ?? (!options.yes && (await offerToRevoke(context)));
+  const revokeTokens =
+    options.revokeTokens ?? (!options.yes && !replaceKey && (await offerToRevoke(context)));
   if (wait) await context.finishWork({ node: member, wait, reason: 'to be evicted' });
-  const request = { node: member.id, ...(revokeTokens ? { revokeTokens } : {}) };
+  const request = {
+    node: member.id,
+    ...(revokeTokens ? { revokeTokens } : {}),
+    ...(replaceKey ? { replaceKey } : {}),
+  };
   tell(context, options, await call(context, evictNode, request));
+}
+
+export async function admissionClose(context: Context, options: YesOptions) {
+  await confirm(context, options.yes, {
+    about: aboutClosing(await askMembers(context)),
+    command: 'node-agent admission close',
+  });
+  tell(context, options, await call(context, closeAdmission, {}));
+}
+
+export async function admit(context: Context, options: Options, words: readonly string[]) {
+  tell(context, options, await call(context, admitMachine, { code: words.join('').slice(0, 100) }));
+}
+
+/** A thief may have joined under another name. */
+function aboutClosing(members: readonly MemberView[]): string {
+  return [
+    'These nodes get a new cluster key; evict any that you do not know:',
+    ...members
+      .filter(({ evicted, status }) => !evicted && status !== 'left')
+      .map((it) => `  ${described(it)}`),
+    'Seeds and tokens stop admitting machines, and browsers need the new certificate: node-agent ca show.',
+  ].join('\n');
 }
 
 /** Anyone with a token that the node may have read can join. */

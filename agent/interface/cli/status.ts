@@ -67,6 +67,10 @@ export function renderStatus(it: StatusDocument, now: Date): string {
     it.members?.length ? memberTable(it.members, now) : [],
     roleLines(it, now),
     (it.workloads ?? []).flatMap((workload) => workloadLines(workload, now)),
+    section(
+      'waiting for admission: run node-agent admit with the code on its console',
+      (it.admission?.waiting ?? []).map(({ name, address }) => printable(`  ${name} at ${address}`)),
+    ),
     section('refused peers', refusalLines(it, now)),
     section('last events', eventLines(it)),
     it.seed.map((item) => printable(`seed      ${describeItem(item)} (${item.at})`)),
@@ -87,6 +91,7 @@ function headLines(it: StatusDocument, now: Date): string[] {
       ? []
       : line('quorum', quorumWords(it.consensus))),
     ...(it.consensus === undefined ? [] : line('place', placeWords(it.consensus))),
+    ...(it.admission === undefined ? [] : line('admission', admissionWords(it.admission, it))),
     ...(it.timers === undefined ? [] : line('timers', timersWords(it.timers))),
     ...(it.mesh === undefined ? [] : line('mesh', meshWords(it.mesh))),
     ...(it.workloads?.length ? line('workloads', workloadWords(it.workloads)) : []),
@@ -117,6 +122,15 @@ function clusterWords({ cluster, members }: StatusDocument): string {
     ...(expect === undefined ? [] : [`${expect} expected`]),
     keyFingerprint === undefined ? 'no key' : `key ${keyFingerprint}`,
   ].join(', ');
+}
+
+function admissionWords(
+  { state }: NonNullable<StatusDocument['admission']>,
+  { cluster, members }: StatusDocument,
+): string {
+  if (state !== 'open') return state === 'closed' ? 'closed' : 'closing: the cluster key is being replaced';
+  const isComplete = countMembers(members).known >= (cluster.expect ?? 2);
+  return `open to any machine with the seed${isComplete ? '; once all are here, run node-agent admission close' : ''}`;
 }
 
 function quorumWords(consensus: NonNullable<StatusDocument['consensus']>): string {

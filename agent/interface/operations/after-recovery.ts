@@ -2,6 +2,7 @@ import { carryAccounts } from '../../cluster/accounts/kept-accounts.ts';
 import { carryOver, loadKeptEvictions } from '../../cluster/admission/kept-evictions.ts';
 import { countOfTokens, END_TOKENS, endedTokens } from '../../cluster/admission/token-store.ts';
 import type { KeyHolder } from '../../cluster/cluster-key/held-keys.ts';
+import { recipientsOf } from '../../cluster/cluster-key/recipients.ts';
 import { isSentWith } from '../../cluster/cluster-key/rotation.ts';
 import { beginRotation, type Recipient } from '../../cluster/cluster-key/rotation-records.ts';
 import type { KnownCard } from '../../cluster/engine/resources.ts';
@@ -9,7 +10,6 @@ import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { readRegistry } from '../../cluster/registry/read.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { wireguardKeys } from '../../node/identity/keys.ts';
-import { recipientsOf } from './key.ts';
 
 interface RecoveredDeps {
   readonly state: string;

@@ -1,9 +1,11 @@
 import { AgentError } from '../../base/errors.ts';
 import { count } from '../../base/plural.ts';
+import { REKEY } from '../../cluster/discovery/channel/answering.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../../cluster/engine/controller.ts';
 import type { HaltReason } from '../../cluster/engine/halt-reason.ts';
 import type { KnownCard } from '../../cluster/engine/resources.ts';
+import { fingerprint } from '../../node/identity/keys.ts';
 
 interface Eviction {
   readonly controller: Controller;
@@ -32,10 +34,14 @@ export function createEviction(channel: Pick<PeerChannel, 'call'>): Eviction {
   /** The last answer of each known voter. */
   const voices = new Map<string, Said>();
 
-  async function ask({ card, address }: KnownCard): Promise<Said> {
+  async function ask({ card, address }: KnownCard, key: Buffer | undefined): Promise<Said> {
     const target = address ?? card.addresses[0];
     if (target === undefined) return undefined;
-    const called = await channel.call({ address: target, port: card.ports.peer }, 'card', {});
+    const place = { address: target, port: card.ports.peer };
+    let called = await channel.call(place, 'card', {});
+    // The eviction has replaced the key.
+    if (called.refused?.code === 'other-key' && key !== undefined)
+      called = await channel.call(place, REKEY, {}, { replaced: fingerprint(key) });
     if (called.refused?.code === 'evicted' && called.refused.by === card.id) return 'evicted';
     return called.peer?.id === card.id ? 'answered' : undefined;
   }
@@ -56,7 +62,10 @@ export function createEviction(channel: Pick<PeerChannel, 'call'>): Eviction {
         const voters = view.get('consensus')?.lastVoters ?? [];
         const asked = candidates(cards, voters, turn);
         turn += AT_ONCE;
-        const answers = await Promise.all(asked.map(async (known) => ({ known, said: await ask(known) })));
+        const key = view.get('clusterKey')?.current;
+        const answers = await Promise.all(
+          asked.map(async (known) => ({ known, said: await ask(known, key) })),
+        );
         for (const { known, said } of answers) {
           // Silence takes nothing back.
           if (said !== undefined) voices.set(known.card.id, said);

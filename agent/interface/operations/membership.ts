@@ -11,6 +11,7 @@ import {
   type Member,
   nodeRequest,
 } from '../../runtime/contract/operation.ts';
+import { admitMachine, beginLockOut, closeAdmission, closingOf, keyForEvicted } from './admission.ts';
 import type { CoreContext } from './context.ts';
 import { requestReset } from './reset.ts';
 
@@ -81,13 +82,22 @@ export const evictNode = defineOperation({
   method: 'POST',
   path: '/v1/evict',
   summary: 'remove a node from the cluster and block it from rejoining',
-  request: nodeRequest.extend({ revokeTokens: z.boolean().optional() }),
+  request: nodeRequest.extend({ revokeTokens: z.boolean().optional(), replaceKey: z.boolean().optional() }),
   response: doneSchema,
   needs: ['quorum'],
-  async handle(context: CoreContext, { node, revokeTokens }) {
+  async handle(context: CoreContext, { node, revokeTokens, replaceKey }) {
     const { id, name } = findMember(context.members(), node);
     if (id !== context.self()) await context.retireNode(name);
-    return evict(context, id, { name, revokeTokens });
+    const meshKey = context.get('cards')?.find(({ card }) => card.id === id)?.card.meshKey;
+    const closing = replaceKey ? closingOf(context, context.get('registry')?.admission) : [];
+    const done = await evict(
+      context,
+      id,
+      { name, revokeTokens: replaceKey || revokeTokens, meshKey },
+      closing,
+    );
+    if (replaceKey) await beginLockOut(context);
+    return done;
   },
 });
 
@@ -98,7 +108,13 @@ export const readmitNode = defineOperation({
   request: nodeRequest,
   response: doneSchema,
   needs: ['quorum'],
-  handle: async (context: CoreContext, { node }) => readmit(context, findEvicted(context.members(), node)),
+  async handle(context: CoreContext, { node }) {
+    const id = findEvicted(context.members(), node);
+    const giveKey = await keyForEvicted(context, id);
+    const done = await readmit(context, id);
+    await giveKey();
+    return done;
+  },
 });
 
 export const resetNode = defineOperation({
@@ -125,6 +141,8 @@ export const MEMBERSHIP_OPERATIONS = [
   drainSelf,
   evictNode,
   readmitNode,
+  closeAdmission,
+  admitMachine,
   resetNode,
 ];
 

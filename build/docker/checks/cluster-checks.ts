@@ -81,7 +81,10 @@ export async function join(site: Site): Promise<Outcome> {
       if (!hasLeft) await leave(guest);
       // Else members would list it for a day as one that left, and SLURM as one that is down.
       const [{ container }] = site.nodes as [RunningNode];
-      await asked(site, container, 'node-agent', 'evict', guest.name, '--yes');
+      const evict = ['node-agent', 'evict', guest.name, '--yes'];
+      const { stderr } = await asked(site, container, ...evict, '--keep-key');
+      // An older agent lacks the option, and always keeps the key.
+      if (/unknown option/.test(stderr)) await asked(site, container, ...evict);
       await asked(site, container, 'node-agent', 'readmit', guest.name);
       await asked(site, container, 'scontrol', 'delete', `nodename=${guest.name}`);
     };

@@ -100,7 +100,7 @@ test('voters that leave or are evicted are replaced and stay away; a reset one i
     const { id = '' } = await evicted.agentStatus();
     const others = machines.filter((machine) => machine !== evicted);
     const [operator] = others as unknown as [Machine];
-    await operator.must(['node-agent', 'evict', evicted.name, '--yes']);
+    await operator.must(['node-agent', 'evict', evicted.name, '--yes', '--keep-key']);
     await settled(others, { voters: 3 });
     for (const machine of others) {
       await machine.until('the evicted one has no place', (status) => !placed(status, id), 30_000);

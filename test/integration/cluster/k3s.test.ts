@@ -79,7 +79,7 @@ test('one Kubernetes forms, and recovers automatically after every loss', {
       ({ members = [] }) => members.some((member) => member.id === id && member.status === 'failed'),
       60_000,
     );
-    await witness?.must(['node-agent', 'evict', id, '--yes'], { timeoutMs: 120_000 });
+    await witness?.must(['node-agent', 'evict', id, '--yes', '--keep-key'], { timeoutMs: 120_000 });
     await summary(stay, '3 of 3 nodes ready, 3 servers');
     await again.wipe();
     await again.powerOn();

@@ -63,7 +63,7 @@ test('machines join by token, and a key rotation loses neither writes nor offlin
     await fourth.powerCut();
     const { name: evicted, id: evictedId } = await fifth.agentStatus();
     await createToken(first, ['--uses', '9', '--note', 'read by a thief']);
-    await first.must(['node-agent', 'evict', evicted, '--yes']);
+    await first.must(['node-agent', 'evict', evicted, '--yes', '--keep-key']);
     const etcds = await Promise.all(voters.map(etcdOf));
     const checker = createChecker();
     await checker.write(voters);

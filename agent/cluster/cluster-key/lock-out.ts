@@ -1,0 +1,117 @@
+/** Closing a cluster replaces its key, so that neither seeds nor evicted disks hold it. The leader's agent sees that through. */
+import { expected } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
+import { KEYS } from '../../base/records/keys.ts';
+import type { ClusterKey } from '../../node/identity/key-uses.ts';
+import { fingerprint } from '../../node/identity/keys.ts';
+import { retire } from '../../node/identity/retired-keys.ts';
+import type { Controller, View } from '../engine/controller.ts';
+import { selfIn } from '../engine/self.ts';
+import type { Op } from '../etcd/types.ts';
+import { readRegistry } from '../registry/read.ts';
+import type { Registry } from '../registry/registry.ts';
+import { recipientsOf } from './recipients.ts';
+import { beginRotation, type RotationEtcd, readRecipients, readRotation } from './rotation-records.ts';
+
+interface LockOutDeps {
+  readonly etcd: RotationEtcd;
+  readonly log: Pick<Log, 'warning'>;
+  readonly wallClock: () => Date;
+  readonly randomBytes: (bytes: number) => Buffer;
+}
+
+/** So many of the oldest keys, which sticks have, and of the newest. */
+const KEPT_SEEDS = 16;
+const AGAIN_MS = 1_000;
+
+/** For a transaction: closes the cluster, and asks for another key than this one. Pure. */
+export function closing(
+  before: Registry['admission'],
+  { current, previous = [] }: ClusterKey,
+  now: Date,
+): Op[] {
+  const held = retire(previous, current, now)
+    .reverse()
+    .map((it) => ({ fingerprint: it.fingerprint, channel: it.channel.toString('base64') }));
+  const all = [...new Map([...(before?.seeds ?? []), ...held].map((it) => [it.fingerprint, it])).values()];
+  const seeds = all.filter((_, at) => at < KEPT_SEEDS || at >= all.length - KEPT_SEEDS);
+  return [
+    { kind: 'put', key: KEYS.admission, value: JSON.stringify({ closed: true, seeds }) },
+    { kind: 'put', key: KEYS.lockOut, value: fingerprint(current) },
+    { kind: 'delete', key: KEYS.waiting(''), prefix: true },
+  ];
+}
+
+export function lockOutController(deps: LockOutDeps): Controller {
+  let hadNoCluster = false;
+  return {
+    name: 'lock-out',
+    inputs: ['consensus', 'registry'],
+    outputs: [],
+    async reconcile(view) {
+      const [consensus, registry, self] = [
+        view.get('consensus'),
+        view.get('registry'),
+        selfIn(view)?.identity.id,
+      ];
+      hadNoCluster ||= consensus !== undefined && consensus.genesis === undefined;
+      if (!consensus?.quorum || registry === undefined) return {};
+      const isFounder =
+        hadNoCluster && consensus.genesis?.founder === self && !consensus.genesis?.ancestors?.length;
+      try {
+        if (isFounder && registry.admission === undefined) await markOpen(deps.etcd);
+        if (!registry.locksOut || consensus.leader !== self) return {};
+        await lockOutStep(deps, view);
+      } catch (error) {
+        expected(error, 'etcd.', 'rotation.under-way');
+      }
+      return { againMs: AGAIN_MS };
+    },
+  };
+}
+
+/** Without this record, `evict` keeps the key, as operators of older clusters expect. */
+async function markOpen(etcd: RotationEtcd): Promise<void> {
+  const [key, value] = [KEYS.admission, JSON.stringify({ closed: false, seeds: [] })];
+  await etcd.txn({
+    compare: [{ key, target: 'create', value: '0' }],
+    success: [{ kind: 'put', key, value }],
+  });
+}
+
+/** Begins a rotation, or ends the lock-out after one that no evicted node was part of. Safe to repeat. @throws EtcdError */
+export async function lockOutStep(deps: LockOutDeps, view: Pick<View, 'get'>): Promise<void> {
+  const { etcd } = deps;
+  const [due] = (await etcd.range(KEYS.lockOut)).kvs;
+  const last = (await readRotation(etcd))?.rotation;
+  const held = view.get('clusterKey');
+  if (due === undefined || held === undefined || (last !== undefined && last.phase !== 'done')) return;
+  const { nodes, evicted } = await readRegistry(etcd);
+  const holders = last === undefined ? new Set<string>() : await readRecipients(etcd, last.id);
+  const isReplaced = last?.newFingerprint === fingerprint(held.current) && last.newFingerprint !== due.value;
+  if (!isReplaced || evicted.some((id) => holders.has(id))) {
+    const { kvs } = await etcd.range(KEYS.node(''), { prefix: true, keysOnly: true });
+    const early = new Set(
+      kvs.filter((it) => BigInt(it.createRevision) < BigInt(due.createRevision)).map(({ key }) => key),
+    );
+    const members = nodes.filter(({ id }) => early.has(KEYS.node(id)) || holders.has(id));
+    const recipients = recipientsOf(members, evicted, view.get('facts')?.settings.settings?.mesh.range ?? '');
+    await beginRotation(etcd, recipients, held.current, deps.randomBytes, deps.wallClock(), {
+      reached: held.reached?.number,
+    });
+    return;
+  }
+  // Whoever joined with the old key meanwhile lacks the new one, but would stay in the mesh.
+  const left = view.get('gossip')?.members.flatMap(({ id, status }) => (status === 'left' ? [id] : [])) ?? [];
+  const cards = (view.get('cards') ?? []).map(({ card }) => card).filter(({ id }) => !left.includes(id));
+  for (const id of new Set([...nodes, ...cards].map((it) => it.id))) {
+    if (holders.has(id) || evicted.includes(id)) continue;
+    const { name, meshKey } = cards.find((card) => card.id === id) ?? {};
+    await etcd.put(KEYS.evicted(id), JSON.stringify({ at: deps.wallClock().toISOString(), name, meshKey }));
+    deps.log.warning('evicted a node that was no member when the cluster closed', { node: id, name });
+  }
+  await etcd.txn({
+    compare: [{ key: KEYS.lockOut, target: 'mod', value: due.modRevision }],
+    success: [{ kind: 'delete', key: KEYS.lockOut }],
+  });
+}
