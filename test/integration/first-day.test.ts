@@ -144,6 +144,10 @@ describe('the first day of a shared cluster', { skip }, () => {
       async () => void (await worker.must(['ls', '/home/anna/task', '/home/anna/script'])),
     );
     await worker.restart();
+    assert.doesNotMatch(
+      await worker.must(['journalctl', '-uclusteros-node-slurm']),
+      /slurmstepd.*remains running/,
+    );
     assert.equal(await worker.must(['cat', '/home/anna/task', '/home/anna/script']), 'saved\nsaved\n');
     assert.equal(await queue('--states=all', `--jobs=${job}`, '--format=%T'), 'NODE_FAIL');
     await allIdle(room.cluster);

@@ -32,10 +32,10 @@ test('evict ends a theft', {
     const oldKey = await keyOf(operator);
     assert.match(await agent('status'), /admission open .*admission close/);
 
-    const { state } = worker.paths;
     await worker.stopAgent();
-    const disk = await worker.must(['sh', '-c', `tar -C ${state} -cz . | base64`]);
+    const disk = await worker.must(['sh', '-c', `tar -C ${worker.paths.state} -cz . | base64`]);
     const [copy, quick] = [await cluster.add({ seed: {} }), await cluster.add({ seed })];
+    const { state } = copy.paths;
     await copy.must(['sh', '-c', `mkdir -p ${state}; base64 -d | tar -C ${state} -xz`], { input: disk });
     const hasPeers = async (count) => {
       for (const it of members)
