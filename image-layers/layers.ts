@@ -16,6 +16,7 @@ import { jobLogins } from './job-logins/layer.ts';
 import { jupyterhub } from './jupyterhub/layer.ts';
 import { k3s } from './k3s/layer.ts';
 import type { BaseName, Layer } from './layer.ts';
+import { limits } from './limits/layer.ts';
 import { manual } from './manual/layer.ts';
 import { mesh } from './mesh/layer.ts';
 import { mpi } from './mpi/layer.ts';
@@ -26,7 +27,6 @@ import { ownAccount } from './own-account/layer.ts';
 import { privacy } from './privacy/layer.ts';
 import { quotaModule } from './quotas/layer.ts';
 import { roles } from './roles/layer.ts';
-import { sessionLimits } from './session-limits/layer.ts';
 import { slurm } from './slurm/layer.ts';
 import { tools } from './tools/layer.ts';
 import { virtual } from './virtual/layer.ts';
@@ -61,7 +61,7 @@ const LAYERS = [
   { layer: accounts },
   { layer: accountTables, imageOnly: true },
   { layer: ownAccount, imageOnly: true },
-  { layer: sessionLimits, imageOnly: true },
+  { layer: limits, imageOnly: true },
   { layer: mesh },
   { layer: consensus },
   { layer: agent },

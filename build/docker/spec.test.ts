@@ -64,6 +64,7 @@ test('a container has minimal privileges, and only the seed from the host', () =
     'lab-node1.rancher:/var/lib/rancher',
     'lab-node1.journal:/var/log/journal',
     'lab-node1.slurmd:/var/spool/slurmd',
+    'lab.homes:/home/shared',
   ]);
   assert.equal(argv.at(-1), 'clusteros:1.2.3');
 });

@@ -17,7 +17,6 @@ export const home = defineLayer(new URL('./files', import.meta.url), {
   packages: { all: ['nfs-kernel-server', 'quota', 'rsync'] },
   modules: ['nfsd', 'nfsv4'],
   units: [
-    { unit: 'clusteros-user-space.service', state: 'enabled', wantedBy: 'multi-user.target' },
     // The agent starts what is needed.
     { unit: 'nfs-blkmap.service', state: 'masked' },
     { unit: 'nfs-client.target', state: 'masked' },

@@ -25,6 +25,14 @@ interface AccountsPart {
   readonly hasWritten: (revision: string) => boolean;
 }
 
+interface Applied {
+  readonly accounts: Accounts;
+  readonly isShared: boolean;
+  readonly isLogin: boolean;
+  readonly atMs: number;
+  readonly conditions: readonly FoundCondition[];
+}
+
 /** For repairs of what was changed by hand. */
 const VERIFY_MS = 600_000;
 /** For jobs that were queued before their account was disabled. */
@@ -48,15 +56,7 @@ export function createAccounts(
   /** Ids that the cluster did not give, of accounts that were enabled here: only while they have processes. */
   let former: readonly number[] = [];
   const running = async () => (await sessions.list()).filter((id) => !system.has(String(id)));
-  let applied:
-    | {
-        accounts: Accounts;
-        isShared: boolean;
-        isLogin: boolean;
-        atMs: number;
-        conditions: readonly FoundCondition[];
-      }
-    | undefined;
+  let applied: Applied | undefined;
 
   const apply = async (
     accounts: Accounts,

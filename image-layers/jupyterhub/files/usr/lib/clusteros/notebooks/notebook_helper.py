@@ -61,7 +61,7 @@ def link(user, digest):
 
 
 def look(user):
-    shown = as_user(user, ['squeue', '--noheader', '--states=all', '--me', f'--name={JOB}', '--format=%A|%t|%N|%r'])
+    shown = as_user(user, ['squeue', '--noheader', '--states=all', f'--user={user.pw_name}', f'--name={JOB}', '--format=%A|%t|%N|%r'])
     return {'shown': shown.stdout} if shown.returncode == 0 else {}
 
 
