@@ -150,7 +150,7 @@ for (const [name, text, expected] of [
   ['a password in a source', 'k3s: {binary: "https://u:p@m/k3s"}', /without a password/],
   [
     'a server of home directories without the layer',
-    'node: {workloads: {home: {server: n1}}}',
+    'layers: {home: false}\nnode: {workloads: {home: {server: n1}}}',
     /requires layers\.home/,
   ],
   ['notebooks without the layer', 'node: {expose: {jupyter: 443}}', /requires layers\.jupyterhub/],

@@ -93,8 +93,8 @@ describe('people share a new cluster', { skip }, () => {
 
   test('a flood of jobs or scripts is refused, and others still submit', async () => {
     const flood =
-      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in {1..8}; do sleep 1.1; sbatch --hold --wrap true; done';
-    await assert.rejects(as('ben', flood), /the limit is 20 jobs per user/);
+      'sbatch --hold --array=1-29:2%4 --wrap true; for _ in {1..8}; do sleep 1.1; timeout 5 sbatch --hold --wrap true; done';
+    await assert.rejects(as('ben', flood), /the limit is 20 jobs per user.*retrying/s);
     // SLURM's table of jobs may lack those of one second.
     assert.match(await as('ben', 'squeue -hr | wc -l'), /^2[01]$/m);
     await as('anna', 'sbatch --wait --wrap true');

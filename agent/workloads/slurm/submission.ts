@@ -91,7 +91,9 @@ local function plain(desc)
 end
 
 function slurm_job_submit(desc, parts, uid)
-  if not (plain(desc) and within_limits(desc)) then return slurm.ERROR end
+  if not plain(desc) then return slurm.ERROR end
+  local refusal = over_limit(desc)
+  if refusal then return refusal end
   if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end
