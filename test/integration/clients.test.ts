@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { classroom, user } from '../cluster/notebooks/classroom.ts';
+import { classroom, SOON, user } from '../cluster/notebooks/classroom.ts';
 import { allIdle } from '../cluster/slurm/cluster.ts';
+import { eventually } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 
 const FOLDER = path.join(import.meta.dirname, '../cluster/clients');
@@ -21,12 +22,15 @@ test('real clients compute across nodes', {
   skip: depth('Snakemake, submitit, Dask and PyTorch', 8),
 }, async (t) => {
   const { cluster, end } = await classroom('cosclients', '10.123', {
+    // submitit asks sacct.
+    layers: { accounting: true },
     packages: ['snakemake'],
     environments: { clients: path.join(FOLDER, 'clients.lock') },
     disk: { root: '6GiB' },
   });
   t.after(end);
   const first = cluster.machine('node1');
+  await eventually('jobs are accounted for', () => first.must(['sacct']), SOON);
   await user(first, 'add', 'anna');
   for (const [file, command] of Object.entries(CLIENTS)) {
     await t.test(file, async (t) => {
