@@ -29,7 +29,7 @@ async function prints(machine, input, expected) {
 }
 
 test('two machines share homes without a setting, and outlast their users', {
-  skip: depth('default homes, scratch space and runaway logins, on two emulated machines', 12),
+  skip: depth('default homes, scratch space and runaway logins, on two emulated machines', 6),
 }, async (t) => {
   const folder = path.join(TEST_IMAGES, 'cosdevel');
   mkdirSync(folder, { recursive: true });

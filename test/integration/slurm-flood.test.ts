@@ -18,7 +18,7 @@ const [LOOPS, JOBS] = [8, 50];
 const SOON = { deadlineMs: 300_000, everyMs: 1_000 };
 /** slurmctld used 40 MB with 1,200 jobs. */
 const MEMORY_MB = 200;
-const [ARRAYS, TASKS] = [11, 1_000];
+const [ARRAYS, TASKS] = [21, 1_000];
 
 test('each job of a flood from all nodes runs once, and a full queue refuses more', {
   skip: depth('more submissions than slurmctld can take, and a full queue', 5),
