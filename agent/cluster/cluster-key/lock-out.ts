@@ -1,6 +1,8 @@
-/** Closing a cluster replaces its key, so that neither seeds nor evicted disks hold it. The leader's agent sees that through. */
+/** Closing a cluster replaces its key, so that neither seeds nor evicted disks hold it. Every voter's agent sees that through. */
 import { expected } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
+import type { Card } from '../../base/records/card.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import type { ClusterKey } from '../../node/identity/key-uses.ts';
 import { fingerprint } from '../../node/identity/keys.ts';
@@ -22,6 +24,7 @@ interface LockOutDeps {
 
 /** So many of the oldest keys, which sticks have, and of the newest. */
 const KEPT_SEEDS = 16;
+const RECENT_MS = 3_600_000;
 const AGAIN_MS = 1_000;
 
 /** For a transaction: closes the cluster, and asks for another key than this one. Pure. */
@@ -60,7 +63,7 @@ export function lockOutController(deps: LockOutDeps): Controller {
         hadNoCluster && consensus.genesis?.founder === self && !consensus.genesis?.ancestors?.length;
       try {
         if (isFounder && registry.admission === undefined) await markOpen(deps.etcd);
-        if (!registry.locksOut || consensus.leader !== self) return {};
+        if (!registry.locksOut || consensus.place !== 'voter') return {};
         await lockOutStep(deps, view);
       } catch (error) {
         expected(error, 'etcd.', 'rotation.under-way');
@@ -88,6 +91,8 @@ export async function lockOutStep(deps: LockOutDeps, view: Pick<View, 'get'>): P
   if (due === undefined || held === undefined || (last !== undefined && last.phase !== 'done')) return;
   const { nodes, evicted } = await readRegistry(etcd);
   const holders = last === undefined ? new Set<string>() : await readRecipients(etcd, last.id);
+  // Another voter has begun the next rotation, and removed these copies.
+  if ((await readRotation(etcd))?.rotation.id !== last?.id) return;
   const isReplaced = last?.newFingerprint === fingerprint(held.current) && last.newFingerprint !== due.value;
   if (!isReplaced || evicted.some((id) => holders.has(id))) {
     const { kvs } = await etcd.range(KEYS.node(''), { prefix: true, keysOnly: true });
@@ -102,16 +107,26 @@ export async function lockOutStep(deps: LockOutDeps, view: Pick<View, 'get'>): P
     return;
   }
   // Whoever joined with the old key meanwhile lacks the new one, but would stay in the mesh.
-  const left = view.get('gossip')?.members.flatMap(({ id, status }) => (status === 'left' ? [id] : [])) ?? [];
-  const cards = (view.get('cards') ?? []).map(({ card }) => card).filter(({ id }) => !left.includes(id));
+  const compare = [{ key: KEYS.lockOut, target: 'mod', value: due.modRevision }] as const;
+  const cards = recentCards(view);
   for (const id of new Set([...nodes, ...cards].map((it) => it.id))) {
     if (holders.has(id) || evicted.includes(id)) continue;
     const { name, meshKey } = cards.find((card) => card.id === id) ?? {};
-    await etcd.put(KEYS.evicted(id), JSON.stringify({ at: deps.wallClock().toISOString(), name, meshKey }));
-    deps.log.warning('evicted a node that was no member when the cluster closed', { node: id, name });
+    const value = JSON.stringify({ at: deps.wallClock().toISOString(), name, meshKey });
+    const { succeeded } = await etcd.txn({
+      compare,
+      success: [{ kind: 'put', key: KEYS.evicted(id), value }],
+    });
+    if (succeeded)
+      deps.log.warning('evicted a node that was no member when the cluster closed', { node: id, name });
   }
-  await etcd.txn({
-    compare: [{ key: KEYS.lockOut, target: 'mod', value: due.modRevision }],
-    success: [{ kind: 'delete', key: KEYS.lockOut }],
-  });
+  await etcd.txn({ compare, success: [{ kind: 'delete', key: KEYS.lockOut }] });
+}
+
+/** Not those of nodes that left or have long been off: cards stay. */
+function recentCards(view: Pick<View, 'get'>): Card[] {
+  const left = view.get('gossip')?.members.flatMap(({ id, status }) => (status === 'left' ? [id] : [])) ?? [];
+  return (view.get('cards') ?? []).flatMap(({ card, provenMs = Number.NEGATIVE_INFINITY }) =>
+    clock.monotonicMs() - provenMs < RECENT_MS && !left.includes(card.id) ? [card] : [],
+  );
 }

@@ -49,26 +49,24 @@ export function closingOf({ get, now }: CoreContext, admission: Registry['admiss
   return closing(admission, held, now());
 }
 
-/** At once, and not only when the leader looks: it may be the evicted node. */
+/** At once: a `readmit` may follow. */
 export async function beginLockOut(context: CoreContext): Promise<void> {
   await lockOutStep({ ...context, randomBytes, wallClock: context.now }, context).catch((error) =>
     expected(error, 'etcd.', 'rotation.under-way'),
   );
 }
 
-/** @returns what gives an evicted node the newest cluster key, once it is readmitted */
-export async function keyForEvicted({ etcd, get }: CoreContext, id: string): Promise<() => Promise<void>> {
+/** Seals the newest cluster key for an evicted node, which gets it once it is readmitted. */
+export async function sealForEvicted({ etcd, get }: CoreContext, id: string): Promise<void> {
   const [kv] = (await etcd.range(KEYS.evicted(id))).kvs;
   const meshKey = parseValue(evictedRecord, kv?.value ?? '')?.meshKey;
-  return async () => {
-    if (meshKey === undefined) return;
-    const rotation = (await readRotation(etcd))?.rotation;
-    const [current, self] = [get('clusterKey')?.current, selfIn({ get })?.identity];
-    if (rotation === undefined || current === undefined || self === undefined) return;
-    const isHeld = fingerprint(current) === rotation.newFingerprint;
-    const key = isHeld
-      ? current
-      : await takeSealed(etcd, rotation, self.id, wireguardKeys(self.seed).privateKey);
-    if (key !== undefined) await addRecipient(etcd, rotation.id, { id, meshKey }, key, randomBytes(32));
-  };
+  if (meshKey === undefined) return;
+  const rotation = (await readRotation(etcd))?.rotation;
+  const [current, self] = [get('clusterKey')?.current, selfIn({ get })?.identity];
+  if (rotation === undefined || current === undefined || self === undefined) return;
+  const isHeld = fingerprint(current) === rotation.newFingerprint;
+  const key = isHeld
+    ? current
+    : await takeSealed(etcd, rotation, self.id, wireguardKeys(self.seed).privateKey);
+  if (key !== undefined) await addRecipient(etcd, rotation.id, { id, meshKey }, key, randomBytes(32));
 }

@@ -11,7 +11,7 @@ import {
   type Member,
   nodeRequest,
 } from '../../runtime/contract/operation.ts';
-import { admitMachine, beginLockOut, closeAdmission, closingOf, keyForEvicted } from './admission.ts';
+import { admitMachine, beginLockOut, closeAdmission, closingOf, sealForEvicted } from './admission.ts';
 import type { CoreContext } from './context.ts';
 import { requestReset } from './reset.ts';
 
@@ -110,10 +110,8 @@ export const readmitNode = defineOperation({
   needs: ['quorum'],
   async handle(context: CoreContext, { node }) {
     const id = findEvicted(context.members(), node);
-    const giveKey = await keyForEvicted(context, id);
-    const done = await readmit(context, id);
-    await giveKey();
-    return done;
+    await sealForEvicted(context, id);
+    return readmit(context, id);
   },
 });
 
