@@ -52,6 +52,8 @@ test('two machines share homes without a setting, and outlast their users', {
 
     await t.test('status names the server, and a job has the same home on both', async () => {
       const shown = await Promise.all(machines.map((it) => it.exec(['node-agent', 'status'])));
+      const asked = await Promise.all(machines.map((it) => it.exec(['node-agent', 'leave'])));
+      assert.equal(asked.filter(({ stderr }) => /the only copy/.test(stderr)).length, 1);
       for (const words of [/this node is the file server/, /the file server is \S+/])
         assert.equal(shown.filter(({ stdout }) => words.test(stdout)).length, 1);
       await prints(

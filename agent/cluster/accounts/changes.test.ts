@@ -149,10 +149,11 @@ test('a recovery from older data repeats no id, and brings nobody back who had t
   for (const name of ['anna', 'ben', 'cleo']) await old.add(name);
   await change({ act: 'remove', name: 'anna' });
   await add('dora');
-  await keepAccounts(state, await accounts());
+  await keepAccounts(state, await accounts(), '{"chosen":"volume"}');
   assert.ok(etcd.keys().length > 0);
 
   assert.deepEqual(await carryAccounts(old.etcd, state), ['anna', 'ben']);
+  assert.equal((await old.etcd.range('/clusteros/v1/kept/home')).kvs[0].value, '{"chosen":"volume"}');
   await old.add('emil');
   assert.ok(((await old.ids()).emil ?? 0) > ((await ids()).dora ?? 0));
   assert.deepEqual(await carryAccounts(old.etcd, state), []);

@@ -29,6 +29,7 @@ interface Applied {
   readonly accounts: Accounts;
   readonly isShared: boolean;
   readonly isLogin: boolean;
+  readonly home: string | undefined;
   readonly atMs: number;
   readonly conditions: readonly FoundCondition[];
 }
@@ -59,9 +60,7 @@ export function createAccounts(
   let applied: Applied | undefined;
 
   const apply = async (
-    accounts: Accounts,
-    isShared: boolean,
-    isLogin: boolean,
+    { accounts, isShared, isLogin, home }: Omit<Applied, 'atMs' | 'conditions'>,
     makesHomes: boolean,
   ): Promise<void> => {
     if (applied === undefined) {
@@ -70,7 +69,8 @@ export function createAccounts(
     }
     const before = applied === undefined ? await keptEnabled(paths.state) : enabledIds(applied.accounts);
     former = [...new Set([...former, ...before])].filter((id) => !wasGiven(id, accounts.nextId));
-    if (!isDeepStrictEqual(applied?.accounts, accounts)) await keepAccounts(paths.state, accounts);
+    if (!isDeepStrictEqual(applied?.accounts, accounts) || applied?.home !== home)
+      await keepAccounts(paths.state, accounts, home);
     const found = await smallFiles.readAll(paths.userdb, LIMIT);
     system = new Set([...(await systemNames(paths.systemAccounts)), ...namesOfOthers(found)]);
     const records = recordsOf(accounts, system, {
@@ -89,7 +89,7 @@ export function createAccounts(
       lacksHomes = !(await makeHomes());
     const hidden = [...accounts.users, ...accounts.groups].filter((it) => isTaken(it, system));
     const conditions = hidden.map(({ name }) => taken(name));
-    applied = { accounts, isShared, isLogin, atMs: clock.monotonicMs(), conditions };
+    applied = { accounts, isShared, isLogin, home, atMs: clock.monotonicMs(), conditions };
   };
 
   return {
@@ -104,13 +104,16 @@ export function createAccounts(
         const isShared = hasSharedHomes(view);
         const changes = view.get('registry')?.labels?.[selfIn(view)?.identity.id ?? ''];
         const isLogin = changedLabels(settings.labels, changes).login === 'yes';
+        const home = view.get('registry')?.kept?.home?.value;
         const isDue = clock.monotonicMs() - (applied?.atMs ?? 0) >= VERIFY_MS;
         const isNew =
           isDue ||
           applied?.isShared !== isShared ||
           applied.isLogin !== isLogin ||
+          applied.home !== home ||
           !isDeepStrictEqual(applied.accounts, accounts);
-        if (isNew) await apply(accounts, isShared, isLogin, !isShared || homeChoice(view) === VOLUME);
+        if (isNew)
+          await apply({ accounts, isShared, isLogin, home }, !isShared || homeChoice(view) === VOLUME);
         if (isNew || clock.monotonicMs() >= lookMs) {
           const enabled = new Set(enabledIds(accounts));
           // Any other user may be one of this node alone.

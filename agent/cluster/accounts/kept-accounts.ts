@@ -16,6 +16,8 @@ const schema = z.object({
   enabled: z.array(z.int()),
   /** Ids that operators chose, of all accounts that this node has known. */
   chosen: z.array(z.int()).default([]),
+  /** The record that says where their home directories are. */
+  home: z.string().optional(),
 });
 const LIMIT = 1024 * 1024;
 /** Ids that other nodes may have seen given while this one was off. */
@@ -38,16 +40,17 @@ export function enabledIds({ users }: Accounts): readonly number[] {
   return users.filter(({ disabled }) => !disabled).map(({ id }) => id);
 }
 
-export async function keepAccounts(state: string, accounts: Accounts): Promise<void> {
+export async function keepAccounts(state: string, accounts: Accounts, home?: string): Promise<void> {
   const { nextId, users } = accounts;
   const known = [...((await keptIn(state))?.chosen ?? []), ...users.map(({ id }) => id)];
   const chosen = [...new Set(known)].filter((id) => !wasGiven(id, nextId));
-  const kept = { nextId, enabled: enabledIds(accounts), chosen };
+  const kept = { nextId, enabled: enabledIds(accounts), chosen, home };
   await files.writeDurable(fileIn(state), `${JSON.stringify(kept)}\n`, 0o600);
 }
 
 /**
- * What older data must not bring back: ids that were given since, and accounts that were removed or disabled since.
+ * What older data must not bring back: an earlier place of the homes, ids that were given since, and
+ * accounts that were removed or disabled since.
  * Those are there again, but disabled.
  *
  * @param etcd the recovered data, on this node alone
@@ -80,6 +83,8 @@ export async function carryAccounts(
       }),
     ),
   ] as const satisfies readonly Op[];
+  if (kept?.home !== undefined)
+    await etcd.txn({ compare: [], success: [{ kind: 'put', key: KEYS.kept('home'), value: kept.home }] });
   for (const write of writes) await etcd.txn({ compare: [], success: [write] });
   return closed.map(({ name }) => name);
 }

@@ -25,6 +25,8 @@ export interface CommandSet {
   readonly rows: readonly CommandRow[];
   /** Called by `leave`, `evict` and `reset`: start nothing new on the node, and wait for what runs there. */
   finishWork?(context: Context, removal: Removal): Promise<void>;
+  /** Called by the same commands before they ask. @returns what the cluster would lose with the node */
+  lossWith?(context: Context, node: Removal['node']): Promise<string | undefined>;
 }
 
 /** An exit other than `ok`, for a command that has already printed its result. */

@@ -1,4 +1,4 @@
-import { AgentError } from '../../base/errors.ts';
+import { AgentError, expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { confirm, isYes } from '../../base/terminal/confirm.ts';
 import { printable } from '../../base/terminal/table.ts';
@@ -52,6 +52,7 @@ export async function join(context: Context, options: JoinOptions, [address = ''
 
 export async function leave(context: Context, options: LeaveOptions) {
   const wait = waitOf(options);
+  await warnOfOwnLoss(context);
   await confirm(context, options.yes, {
     about: `This node will hand over its roles, give up its vote and leave the cluster.\n${jobsGet(options.wait)}\nIt keeps its identity and its key. To return: node-agent join ADDRESS`,
     command: 'node-agent leave',
@@ -78,6 +79,12 @@ function waitOf({ wait: text }: LeaveOptions): Removal['wait'] | undefined {
   });
 }
 
+/** The command itself reports an agent that does not answer. */
+async function warnOfOwnLoss(context: Context): Promise<void> {
+  const node = (await askMembers(context).catch((error) => expected(error, '')))?.find(({ self }) => self);
+  if (node) await context.warnOfLoss(node);
+}
+
 async function finishOwnWork(context: Context, wait: Removal['wait'] | undefined): Promise<void> {
   const node = (await askMembers(context)).find(({ self }) => self);
   if (node && wait) await context.finishWork({ node, wait, reason: 'leaving the cluster' });
@@ -89,6 +96,7 @@ export async function evict(context: Context, options: EvictOptions, [node = '']
   const members = await askMembers(context);
   const member = findMember(members, node);
   const { admission } = await ask<StatusDocument>(context.paths.socket, '/v1/status', STATUS_MS);
+  await context.warnOfLoss(member);
   const replaceKey = admission !== undefined && !options.keepKey;
   const closes = replaceKey
     ? `\n${aboutClosing(members.filter((it) => it !== member))}\nIf it is only broken, and you have its disk, use --keep-key.`
@@ -154,6 +162,7 @@ export async function readmit(context: Context, options: Options, [node = '']: r
 
 export async function reset(context: Context, options: LeaveOptions) {
   const wait = waitOf(options);
+  await warnOfOwnLoss(context);
   await confirm(context, options.yes, {
     about: `This node will leave its cluster and remove its identity, cluster key, settings from the seed, and copy of the cluster state.\n${jobsGet(options.wait)}\nThe image stays. This cannot be undone.`,
     command: 'node-agent reset',

@@ -13,6 +13,12 @@ export function makeProgram(
 ): Command {
   const context: Context = {
     ...surroundings,
+    async warnOfLoss(node) {
+      for (const set of sets) {
+        const loss = await set.lossWith?.(context, node);
+        if (loss !== undefined) context.print('stderr', `warning: ${loss}\n`);
+      }
+    },
     async finishWork(removal) {
       for (const set of sets) await set.finishWork?.(context, removal);
     },

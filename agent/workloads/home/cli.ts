@@ -1,9 +1,18 @@
 import { HOME_STORE, SHARED_HOMES } from '../../base/config/home.ts';
+import { expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
 import { firstFew, printable } from '../../base/terminal/table.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import { askMembers, type Context, call, tell, type YesOptions } from '../../interface/cli/context.ts';
+import { ask } from '../../interface/api/client.ts';
+import {
+  askMembers,
+  type Context,
+  call,
+  type Removal,
+  tell,
+  type YesOptions,
+} from '../../interface/cli/context.ts';
 import { gatherHomes, notGathered, type Progress, showGather } from './gather.ts';
 import { STEP_WORDS } from './move.ts';
 import { type HomeView, moveHome, notMoved, showHome } from './operations.ts';
@@ -96,4 +105,14 @@ async function followCopies(context: Context, round: string): Promise<readonly P
 
 function namesIn(nodes: readonly Progress[], wanted: Progress['state']): string {
   return printable(firstFew(nodes.filter(({ state }) => state === wanted).map(({ name }) => name)));
+}
+
+/** Briefly: a node without a cluster would wait for one. */
+export async function lossWith(
+  { paths }: Context,
+  { id, name }: Removal['node'],
+): Promise<string | undefined> {
+  const view = await ask<HomeView>(paths.socket, showHome.path).catch((error) => expected(error, ''));
+  if (view?.server !== id) return undefined;
+  return `${printable(name)} has the only copy of all home directories, and jobs wait without it. First run: node-agent home move NODE`;
 }

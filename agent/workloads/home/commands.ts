@@ -20,4 +20,5 @@ export const HOME_COMMANDS: CommandSet = {
       load: async () => (await import('./cli.ts')).homeMove,
     },
   ],
+  lossWith: async (context, node) => (await import('./cli.ts')).lossWith(context, node),
 };

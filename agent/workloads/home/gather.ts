@@ -13,7 +13,7 @@ import type { Obstacle } from '../../runtime/contract/workload.ts';
 import { cannotShare, chooseServer, type NodeHomes, SWITCHED_OFF } from './choice.ts';
 import { type HomeRecord, recordIn } from './move.ts';
 import { findServer, nodesIn } from './plan.ts';
-import { askHomes, meansHere } from './sharing.ts';
+import { askAll, askHomes, meansHere } from './sharing.ts';
 
 export const gatherHomes = defineOperation({
   method: 'POST',
@@ -80,20 +80,13 @@ const NEWER: Obstacle = {
 };
 const MOVING: Obstacle = { reason: 'a move is in progress', endedBy: 'wait until it has ended' };
 
-/** A node with an older agent or image would go on using its local files. */
+/** A node with an older image would go on using its local files. */
 async function allAnswers(context: ServiceContext): Promise<NodeHomes[]> {
   if ((await meansHere(context)) === 'off') throw notGathered(SWITCHED_OFF);
-  const answers = await askHomes(context);
-  const names = (nodes: readonly { name: string }[]) => firstFew(nodes.map(({ name }) => name));
-  const living = context.members().filter(({ status, evicted }) => status === 'alive' && !evicted);
-  const silent = living.filter(({ id }) => !answers.some((it) => it.id === id));
-  if (silent.length > 0)
-    throw notGathered({
-      reason: `no answer from ${names(silent)}`,
-      endedBy: 'retry; if it persists, upgrade the image there',
-    });
+  const answers = await askAll(context);
+  if ('reason' in answers) throw notGathered(answers);
   const unable = answers.filter(({ means }) => means === 'none');
-  if (unable.length > 0) throw notGathered(cannotShare(names(unable)));
+  if (unable.length > 0) throw notGathered(cannotShare(firstFew(unable.map(({ name }) => name))));
   return answers;
 }
 

@@ -4,11 +4,13 @@ import { sharesHomes, VOLUME } from '../../base/config/home.ts';
 import { changedLabels } from '../../base/config/labels.ts';
 import { children, clock, files } from '../../base/host.ts';
 import { KEYS } from '../../base/records/keys.ts';
+import { firstFew } from '../../base/terminal/table.ts';
 import { hasSharedHomes, wantsSharedHomes } from '../../cluster/accounts/homes.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import { createKeep } from '../../cluster/registry/keep.ts';
 import { mayPlace } from '../../runtime/contract/placement.ts';
 import type { ServiceContext, ServiceHooks } from '../../runtime/contract/service.ts';
+import type { Obstacle } from '../../runtime/contract/workload.ts';
 import { chooseServer, type NodeHomes, nodeHomes } from './choice.ts';
 import { recordIn } from './move.ts';
 import { note } from './note.ts';
@@ -18,6 +20,7 @@ const KIND = 'homes';
 const question = z.object({ account: z.string().optional() });
 type Question = z.infer<typeof question>;
 
+const ANSWER_MS = 15_000;
 const READY_MS = 25_000;
 const AGAIN_MS = 500;
 
@@ -32,13 +35,31 @@ export async function askHomes(context: ServiceContext, asked: Question = {}): P
   return answers.flatMap((answer) => nodeHomes.safeParse(answer).data ?? []);
 }
 
+/** A node with an older agent would go on using its local files, and one that is late may have the largest disk. */
+export async function askAll(context: ServiceContext): Promise<NodeHomes[] | Obstacle> {
+  const living = () => context.members().filter(({ status, evicted }) => status === 'alive' && !evicted);
+  const awaited = new Set(living().map(({ id }) => id));
+  const answers = new Map<string, NodeHomes>();
+  for (const endMs = clock.monotonicMs() + ANSWER_MS; ; await clock.pause(AGAIN_MS)) {
+    for (const answer of await askHomes(context)) answers.set(answer.id, answer);
+    const silent = living().flatMap(({ id, name }) => (awaited.has(id) && !answers.has(id) ? [name] : []));
+    if (silent.length === 0) return [...answers.values()];
+    if (clock.monotonicMs() >= endMs)
+      return {
+        reason: `no answer from ${firstFew(silent)}`,
+        endedBy: 'retry; if it persists, upgrade the image there',
+      };
+  }
+}
+
 /** With the first account: more machines have joined by then, and a cluster that has accounts has their files. */
 async function placeHomes(context: ServiceContext): Promise<void> {
   if (wantsSharedHomes(context) || ['off', 'none'].includes(await meansHere(context))) return;
   const { revision } = recordIn(context.get('registry'));
   const { kvs } = await context.etcd.range(KEYS.account(''), { prefix: true, limit: 1, keysOnly: true });
   if (kvs.length > 0 || revision !== '0') return;
-  const chosen = chooseServer(await askHomes(context));
+  const answers = await askAll(context);
+  const chosen = 'reason' in answers ? answers : chooseServer(answers);
   if (typeof chosen !== 'string')
     context.log.warning('home directories stay local', { reason: chosen.reason });
   else if (await createKeep(context.etcd)('home', { chosen }, revision))

@@ -36,6 +36,7 @@ export const home: NodeWorkload = {
   placement: 'every',
   service: homeService,
   program: MOUNT_HOME,
+  isUsed: async (paths) => (await note({ paths }, 'used')) !== undefined,
   ports: ({ workloads }) =>
     workloads.home.mount.source !== ''
       ? []
