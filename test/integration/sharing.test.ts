@@ -95,8 +95,8 @@ describe('people share a new cluster', { skip }, () => {
     const flood =
       'sbatch --hold --array=1-29:2%4 --wrap true; for _ in {1..8}; do sleep 1.1; timeout 5 sbatch --hold --wrap true; done';
     await assert.rejects(as('ben', flood), /the limit is 20 jobs per user.*retrying/s);
-    // SLURM's table of jobs may lack those of one second.
-    assert.match(await as('ben', 'squeue -hr | wc -l'), /^2[01]$/m);
+    // The array and five jobs; SLURM's table of jobs may lack those of one second.
+    assert.match(await as('ben', 'squeue -ho %F | sort -u | wc -l'), /^[67]$/m);
     await as('anna', 'sbatch --wait --wrap true');
     await as(
       'ben',

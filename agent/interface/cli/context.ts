@@ -110,3 +110,8 @@ export function rows(entries: readonly (readonly [string, string | undefined])[]
     .map(([label, value]) => `  ${label.padEnd(10)} ${value}`)
     .join('\n');
 }
+
+/** For a question that only serves a warning: no refusal of it may stop the command. */
+export function withoutAnswer(error: unknown): undefined {
+  if (!(error instanceof AgentError)) throw error;
+}

@@ -1,4 +1,4 @@
-import { AgentError, expected } from '../../base/errors.ts';
+import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { confirm, isYes } from '../../base/terminal/confirm.ts';
 import { printable } from '../../base/terminal/table.ts';
@@ -23,6 +23,7 @@ import {
   type Options,
   type Removal,
   tell,
+  withoutAnswer,
   type YesOptions,
 } from './context.ts';
 import { tokenTable } from './token.ts';
@@ -81,7 +82,7 @@ function waitOf({ wait: text }: LeaveOptions): Removal['wait'] | undefined {
 
 /** The command itself reports an agent that does not answer. */
 async function warnOfOwnLoss(context: Context): Promise<void> {
-  const node = (await askMembers(context).catch((error) => expected(error, '')))?.find(({ self }) => self);
+  const node = (await askMembers(context).catch(withoutAnswer))?.find(({ self }) => self);
   if (node) await context.warnOfLoss(node);
 }
 

@@ -1,5 +1,4 @@
 import { HOME_STORE, SHARED_HOMES } from '../../base/config/home.ts';
-import { expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { confirm } from '../../base/terminal/confirm.ts';
 import { firstFew, printable } from '../../base/terminal/table.ts';
@@ -11,6 +10,7 @@ import {
   call,
   type Removal,
   tell,
+  withoutAnswer,
   type YesOptions,
 } from '../../interface/cli/context.ts';
 import { gatherHomes, notGathered, type Progress, showGather } from './gather.ts';
@@ -112,7 +112,7 @@ export async function lossWith(
   { paths }: Context,
   { id, name }: Removal['node'],
 ): Promise<string | undefined> {
-  const view = await ask<HomeView>(paths.socket, showHome.path).catch((error) => expected(error, ''));
+  const view = await ask<HomeView>(paths.socket, showHome.path).catch(withoutAnswer);
   if (view?.server !== id) return undefined;
   return `${printable(name)} has the only copy of all home directories, and jobs wait without it. First run: node-agent home move NODE`;
 }
