@@ -15,7 +15,7 @@ const CLIENTS = {
   Snakefile: "snakemake --jobs 2 --cluster 'sbatch -w {wildcards.node}' >&2 && cat node?.txt | xargs",
   'use_submitit.py': `${PYTHON} use_submitit.py`,
   'use_dask.py': `${PYTHON} use_dask.py`,
-  'use_torch.py': `srun -N2 -w node2,node3 ${PYTHON} use_torch.py`,
+  'use_torch.py': `srun -N2 -w node2,node3 ${PYTHON} use_torch.py | grep ^node`,
 };
 
 test('real clients compute across nodes', {

@@ -15,9 +15,6 @@ if [ "${SLURM_SCRIPT_CONTEXT:-}" = epilog_slurmd ]; then
   exit 0
 fi
 
-# PyTorch listens on the address of the host name, which may be that of the closed LAN.
-[ -n "${GLOO_SOCKET_IFNAME:-}" ] || [ ! -e /sys/class/net/@MESH@ ] || echo 'export GLOO_SOCKET_IFNAME=@MESH@'
-
 # A folder that the user chose stays. That of the job which submitted this one goes with that job.
 case ${TMPDIR:-/tmp} in /tmp | "$scratch"/*) ;; *) exit 0 ;; esac
 case ${TMPDIR:-} in "$own"/*) [ ! -d "$TMPDIR" ] || exit 0 ;; esac

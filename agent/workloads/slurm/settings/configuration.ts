@@ -1,5 +1,4 @@
 import * as path from 'node:path';
-import { DEFAULT_SETTINGS } from '../../../base/config/settings.ts';
 import { isExpected } from '../../../base/errors.ts';
 import { clock, embeddedScript, files, network } from '../../../base/host.ts';
 import { readRecord } from '../../../base/own-record.ts';
@@ -84,9 +83,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
       await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
-      const { mesh } = settingsOf(context) ?? DEFAULT_SETTINGS;
-      const scratch = embeddedScript(SCRATCH).replaceAll('@MESH@', mesh.interface);
-      await files.writeVolatile(path.join(folder, JOB_SCRATCH), scratch, 0o640);
+      await files.writeVolatile(path.join(folder, JOB_SCRATCH), embeddedScript(SCRATCH), 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
