@@ -31,5 +31,5 @@ test('Open MPI and MPICH programs run over two nodes, with srun and mpirun', {
   });
   await cluster('up', '--nodes', '2', '--image', image, '--subnet', '10.96.0.0/16');
   const { stdout } = await cluster('test', '--only', 'slurm.mpi');
-  assert.equal(stdout, '1 of 1 checks passed\n', 'a check that is skipped has not passed');
+  assert.equal(stdout, '1 of 1 check passed\n', 'a check that is skipped has not passed');
 });

@@ -34,6 +34,8 @@ test('each kind of command outlasts a restart of the only voter', async (t) => {
     await says(voter, `role move page ${target.name}`, /holds the role page/);
     await says(other, 'leave --yes', /has left its cluster/);
     await says(voter, `evict ${other.name} --yes`, /is evicted/);
+    // The eviction replaces the key: until then etcd restarts, and `key rotate` begins no other rotation.
+    await voter.until('it is closed', ({ admission }) => admission?.state === 'closed', SOON.deadlineMs);
     await says(voter, `readmit ${other.name}`, /is readmitted/);
     await says(voter, 'key rotate --yes', /the cluster key changes/);
   });
