@@ -104,3 +104,30 @@ test('a watch leaves a member that failed another client, before it would ask it
     ['dead /v3/watch', 'dead /v3/kv/range'],
   );
 });
+
+for (const [name, revision, expected] of [
+  ['a watch goes on without a reset at a member that lags', '8', ['events']],
+  ['a watch starts with a reset at a store that was restored', '6', ['reset']],
+]) {
+  test(name, async (t) => {
+    const at = (revision) => ({ cluster_id: '1', member_id: '1', revision });
+    const kv = { key: 'aw==', value: 'dg==', mod_revision: '9', create_revision: '9' };
+    const server = http.createServer((request, response) => {
+      if (request.url === '/v3/kv/range') return void response.end(JSON.stringify({ header: at(revision) }));
+      response.write(`${JSON.stringify({ result: { header: at('6'), created: true } })}\n`);
+      response.write(`${JSON.stringify({ result: { header: at('9'), events: [{ kv }] } })}\n`);
+    });
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+    const endpoint = `http://127.0.0.1:${server.address().port}`;
+    const client = createEtcdClient({ endpoints: () => [endpoint], tls: () => undefined });
+    t.after(() => client.close());
+    const stop = new AbortController();
+    const kinds = [];
+    for await (const { kind } of client.watch('k', { fromRevision: '9' }, stop.signal)) {
+      kinds.push(kind);
+      stop.abort();
+    }
+    assert.deepEqual(kinds, expected);
+  });
+}

@@ -53,7 +53,10 @@ export async function* watch(
       for await (const result of follow(access, endpoint, key, prefix, seen + 1n, connection.signal)) {
         guard.heard(seen);
         // A store restored from a snapshot has other values for the same revisions.
-        const wentBack = result.kind === 'created' && BigInt(result.revision) < seen;
+        const wentBack =
+          result.kind === 'created' &&
+          BigInt(result.revision) < seen &&
+          (await committedRevision(access, endpoint, key)) < seen;
         if (wentBack || result.kind === 'compacted') {
           seen = undefined;
           break;
@@ -112,6 +115,16 @@ function follow(
     signal,
     parse: watchOf,
   });
+}
+
+/** The header of a new watch is not linearizable: a follower may not have applied what the lost leader had sent us. */
+async function committedRevision({ transport, callMs }: Access, endpoint: string, key: string) {
+  const { revision } = await transport.post(endpoint, '/v3/kv/range', rangeRequest(key, { keysOnly: true }), {
+    parse: rangeOf,
+    timeoutMs: callMs(),
+    leader: true,
+  });
+  return BigInt(revision);
 }
 
 function valuesNow({ transport, failover }: Access, key: string, prefix: boolean) {
