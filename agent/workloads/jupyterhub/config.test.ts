@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { jupyterhub } from '../../../image-layers/jupyterhub/layer.ts';
 import { DEFAULT_SETTINGS, settingsSchema } from '../../base/config/settings.ts';
 import { PORTS } from '../slurm/config.ts';
+import { createSlurmNode } from '../slurm/node.ts';
 import { renderHubSettings } from './config.ts';
 
 const text = (name: string) => jupyterhub.files.find(({ path }) => path.endsWith(`/${name}`))?.text ?? '';
@@ -33,7 +34,12 @@ test('limits of notebooks are whole numbers above 0', () => {
   }
 });
 
-test('notebooks listen where jobs may', () => {
-  const [first = 0, last = 0] = PORTS.jobs.split('-').map(Number);
-  assert.ok(text('clusteros_notebooks.py').includes(`PORTS = range(${first}, ${last + 1})`));
+test('notebooks listen where jobs may, and where no outgoing connection takes their port', () => {
+  const [, first, end] = /PORTS = range\((\d+), (\d+)\)/.exec(text('clusteros_notebooks.py')).map(Number);
+  const open = createSlurmNode()
+    .ports(DEFAULT_SETTINGS)
+    .find(({ isRest }) => isRest);
+  const [least, most] = open.port.split('-').map(Number);
+  assert.ok(first >= least && end <= most);
+  assert.ok(end <= Number.parseInt(PORTS.jobs, 10));
 });

@@ -14,8 +14,10 @@ from traitlets import Bool, Dict, List, default
 JOB = 'jupyter-notebook'
 # Preferred if the operator has made it, usually to share cores.
 PARTITION = 'notebooks'
-# The range in which jobs may listen: agent/workloads/slurm/config.ts.
-PORTS = range(32768, 61000)
+# Below the ports of outgoing connections, and of Kubernetes' services.
+PORTS = range(20000, 30000)
+# The port of each account's last notebook.
+given = {}
 # SLURM then shows a job only to its user.
 IS_PRIVATE = os.path.exists('/etc/systemd/system/clusteros-privacy.service')
 # A whole class must leave connections of the helper for logins.
@@ -152,7 +154,8 @@ class Notebook(Spawner):
         self.chosen |= {'image': image} if image else {'partition': partition, 'gpus': gpus, 'node': node}
 
     async def start(self):
-        self.ip, self.port, self.message = '0.0.0.0', secrets.choice(PORTS), Notebook.message
+        given[self.user.name] = secrets.choice(list(set(PORTS) - set(given.values())) or PORTS)
+        self.ip, self.port, self.message = '0.0.0.0', given[self.user.name], Notebook.message
         self.pod = id_of(self.user.name) if 'image' in self.chosen else None
         place = await self.place()
         await place.create(self.chosen)
