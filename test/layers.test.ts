@@ -21,7 +21,7 @@ const ROOMS = [
   ...wing('cluster', 'engine time etcd genesis gossip timers registry discovery events admission'),
   ...wing('cluster', 'cluster-key consensus mesh accounts'),
   // What runs a workload, without knowing any.
-  ...wing('runtime', 'contract roles node-workloads replica'),
+  ...wing('runtime', 'contract roles node-workloads replica core'),
   // Operators.
   ...wing('interface', 'operations api metrics console cli'),
   ...['agent/workloads', 'agent/program', 'agent/main.ts'],

@@ -22,6 +22,7 @@ export * as folderWatch from './host/folder-watch.ts';
 export * as folders from './host/folders.ts';
 export * as hardware from './host/hardware.ts';
 export * as httpsJson from './host/https-json.ts';
+export * as httpsRelay from './host/https-relay.ts';
 export * as inPlace from './host/in-place.ts';
 export * as lineFile from './host/line-file.ts';
 export * as links from './host/links.ts';

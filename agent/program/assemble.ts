@@ -45,6 +45,8 @@ import { installed } from '../runtime/contract/installed.ts';
 import { createKeyNews } from '../runtime/contract/key-change.ts';
 import { portTable } from '../runtime/contract/ports.ts';
 import type { ServiceContext } from '../runtime/contract/service.ts';
+import { awaitsSecret, createCore } from '../runtime/core/controller.ts';
+import { createRelay } from '../runtime/core/relay.ts';
 import { createEvery } from '../runtime/node-workloads/every.ts';
 import { createReplicas } from '../runtime/replica/replicas.ts';
 import { askNodes } from '../runtime/roles/ask-nodes.ts';
@@ -197,7 +199,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     consensus,
     self,
     tellWorkloads: createKeyNews(installed(WORKLOADS), clock.monotonicMs),
-    registry: () => store.get('registry'),
+    get: store.get,
+    awaitsSecret: (held) => awaitsSecret(store, held),
     clusterName: () => store.get('facts')?.settings.settings?.cluster.name ?? '',
     events,
     log,
@@ -250,6 +253,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     createTime({ paths, isHalted: () => halted() !== undefined }),
     consensus.controller,
     createRegistry({ client, log }),
+    createCore({ ...context, etcd: client, keys, events, states, workloads: installed(WORKLOADS) }),
+    createRelay(WORKLOADS),
     createFirstAccounts({ ...services, etcd: client, systemAccounts: paths.systemAccounts, log }),
     accounts.controller,
     roles,

@@ -1,12 +1,14 @@
+import * as z from 'zod';
 import { expected } from '../base/errors.ts';
 import type { Log } from '../base/log.ts';
 import { KEYS } from '../base/records/keys.ts';
+import { nodeId, tokenId, waitingRecord } from '../base/records/records.ts';
 import { createApplicant } from '../cluster/admission/applicant.ts';
 import { createEnrolServer, ENROL_KIND } from '../cluster/admission/enrol.ts';
 import { enrolmentController } from '../cluster/admission/enrolment.ts';
 import { keptEvictionsController } from '../cluster/admission/kept-evictions.ts';
 import { tokenClock } from '../cluster/admission/token-clock.ts';
-import { createTokenStore, type TokenEtcd } from '../cluster/admission/token-store.ts';
+import { createTokenStore, type Taken, type TokenEtcd } from '../cluster/admission/token-store.ts';
 import { answerApplicant, application } from '../cluster/admission/waiting.ts';
 import type { KeyHolder } from '../cluster/cluster-key/held-keys.ts';
 import { createLastVoters } from '../cluster/cluster-key/last-voters.ts';
@@ -16,14 +18,14 @@ import { rekeyController } from '../cluster/cluster-key/rekey-controller.ts';
 import { rotationController } from '../cluster/cluster-key/rotation-controller.ts';
 import { type RotationEtcd, readRotation } from '../cluster/cluster-key/rotation-records.ts';
 import type { AddressHeard } from '../cluster/discovery/addresses-heard.ts';
+import { callCore } from '../cluster/discovery/call-core.ts';
 import { REKEY } from '../cluster/discovery/channel/answering.ts';
 import type { PeerChannel } from '../cluster/discovery/channel/channel.ts';
 import type { Refusals } from '../cluster/discovery/refusals.ts';
-import type { Controller } from '../cluster/engine/controller.ts';
+import type { Controller, View } from '../cluster/engine/controller.ts';
 import type { Events } from '../cluster/events/recorder.ts';
-import type { Registry } from '../cluster/registry/registry.ts';
 import { bootedAtMs } from '../cluster/time/booted-at.ts';
-import { caKeysOf, gossipKeys, keyInForce, keysInUse } from '../node/identity/key-uses.ts';
+import { type ClusterKey, caKeysOf, gossipKeys, keyInForce, keysInUse } from '../node/identity/key-uses.ts';
 import { fingerprint } from '../node/identity/keys.ts';
 import type { KeyChange } from '../runtime/contract/workload.ts';
 
@@ -40,7 +42,9 @@ interface KeyChangeDeps {
   readonly gossip: { holdsKeys(keys: readonly Uint8Array[]): Promise<boolean> };
   readonly consensus: { hasApplied(caKeys: readonly Uint8Array[]): boolean };
   readonly self: () => string | undefined;
-  readonly registry: () => Registry | undefined;
+  readonly get: View['get'];
+  /** This node votes or holds a role, and lacks a core secret of these keys. */
+  readonly awaitsSecret: (held: ClusterKey) => boolean;
   readonly clusterName: () => string;
   readonly events: Pick<Events, 'record'>;
   readonly log: Log;
@@ -103,6 +107,7 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
         },
         isApplied: async (held) =>
           deps.tellWorkloads({ everywhere: false, phase: held.next?.phase, key: keyInForce(held) }) &&
+          !deps.awaitsSecret(held) &&
           deps.consensus.hasApplied(caKeysOf(held)) &&
           (await deps.gossip.holdsKeys(gossipKeys(held))),
       }),
@@ -125,6 +130,15 @@ export function createKeyChanges(deps: KeyChangeDeps): KeyChanges {
   };
 }
 
+/** A new machine may know only a worker, which has a core node write for it. */
+const [TAKE_TOKEN, LIST_APPLICANT] = ['take-token', 'list-applicant'];
+const tokenUse = z.object({ token: tokenId, node: nodeId });
+const listing = waitingRecord.omit({ admitted: true }).extend({ id: nodeId });
+const taken: z.ZodType<Taken> = z.union([
+  z.object({ outcome: z.literal('taken') }),
+  z.object({ outcome: z.literal('refused'), reason: z.string() }),
+]);
+
 /** What machines without the current key may ask for. */
 function answerPeers(deps: KeyChangeDeps): void {
   const { keys, etcd, events } = deps;
@@ -133,8 +147,22 @@ function answerPeers(deps: KeyChangeDeps): void {
     const phase = (await readRotation(etcd))?.rotation.phase ?? 'done';
     return phase !== 'done' || (await etcd.range(KEYS.lockOut)).kvs.length > 0;
   };
+  const isWorker = () => deps.get('consensus')?.isRelayed === true;
+  const tokens = createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes });
+  channel.handle(TAKE_TOKEN, (_peer, body) => {
+    const { token, node } = tokenUse.parse(body);
+    return tokens.take(token, node);
+  });
+  channel.handle(LIST_APPLICANT, (_peer, body) =>
+    answerApplicant(etcd, deps.get('registry') ?? {}, listing.parse(body), async () => undefined),
+  );
   const enrolServer = createEnrolServer({
-    tokens: createTokenStore({ etcd, now: deps.wallClock, random: deps.randomBytes }),
+    tokens: {
+      take: async (token, node) =>
+        isWorker()
+          ? taken.parse(await callCore(channel, deps, TAKE_TOKEN, { token, node }))
+          : tokens.take(token, node),
+    },
     clusterKey: () => keys.now()?.current,
     clusterName: deps.clusterName,
     isRotating,
@@ -152,11 +180,13 @@ function answerPeers(deps: KeyChangeDeps): void {
     return answer;
   });
   channel.handle(REKEY, async ({ id, replacedKey, address }, body) => {
-    const [name, registry] = [application.safeParse(body).data?.applicant, deps.registry()];
+    const [name, registry] = [application.safeParse(body).data?.applicant, deps.get('registry')];
     if (name !== undefined && registry?.admission?.closed) {
       const key = async () => ((await isRotating()) ? undefined : keys.now()?.current);
-      const answered = answerApplicant(etcd, registry, { id, name, address }, key);
-      return answered.catch((error) => expected(error, 'etcd.') ?? { closed: true });
+      const applicant = { id, name, address };
+      const enter = isWorker() ? () => callCore(channel, deps, LIST_APPLICANT, applicant) : undefined;
+      const answered = answerApplicant(etcd, registry, applicant, key, enter);
+      return answered.catch((error) => expected(error, 'etcd.', 'node.silent') ?? { closed: true });
     }
     const fingerprints = () => {
       const held = keys.now();

@@ -25,6 +25,7 @@ export const RESOURCES = [
   'timers',
   'consensus',
   'registry',
+  'core',
   'roles',
   'workloads',
 ] as const satisfies readonly (keyof Resources)[];

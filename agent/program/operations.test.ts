@@ -64,6 +64,7 @@ function station(
     self: () => IDS[0],
     members: () => MEMBERS,
     roles: ['page'],
+    keys: { now: resources.clusterKey },
     quorumMs: () => 1_000,
     now: () => new Date(0),
     joinsChanged: (addresses) => told.push(addresses),

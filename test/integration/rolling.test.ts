@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../build/host.ts';
 import { AGENT_PATH } from '../../image-layers/agent/layer.ts';
+import { AGENT_STATE } from '../../image-layers/base/state.ts';
 import { settled } from '../cluster/forming.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
@@ -17,9 +18,9 @@ import { release } from '../promises/release.ts';
 import { holdings } from '../promises/stored.ts';
 
 const WAIT = { deadlineMs: 300_000, everyMs: 1_000 };
-const skip = depth("a cluster of e3b34e43 gets today's agent under running jobs", 7);
+const skip = depth("a cluster of e3b34e43 gets today's agent, and is closed, under running jobs", 10);
 
-test("a cluster of e3b34e43 gets today's agent node by node, under jobs, and loses nothing", {
+test("a cluster of e3b34e43 gets today's agent and is closed, under jobs, and loses nothing", {
   skip,
 }, async (t) => {
   const old = await release('e3b34e43');
@@ -27,6 +28,7 @@ test("a cluster of e3b34e43 gets today's agent node by node, under jobs, and los
   await run(cli('agent', '--output', agent, '--force'), { timeoutMs: WAIT.deadlineMs });
   const { cluster, engine, end } = await slurmCluster('cosrolling', '10.93.0.0/16', {
     built: await old.image(old.folder),
+    nodes: 4,
   });
   t.after(end);
   await told(t, cluster, async () => {
@@ -34,6 +36,7 @@ test("a cluster of e3b34e43 gets today's agent node by node, under jobs, and los
     const [first] = machines;
     for (const words of ['user add anna', 'label node2 disk=ssd', 'token create'])
       await first.must(['node-agent', ...words.split(' ')]);
+    await first.must(['node-agent', 'user', 'passwd', 'anna'], { input: 'correct horse\n' });
     const held = await submit(first, { prefix: 'held', count: 3, seconds: 1, options: ['--hold'] });
     await eventuallyHolds(
       'all is there',
@@ -55,12 +58,29 @@ test("a cluster of e3b34e43 gets today's agent node by node, under jobs, and los
       accepted.push(...long.accepted, ...(await burst).accepted);
     }
 
-    for (const machine of machines)
-      await eventuallyHolds(
-        `${machine.name} has all`,
-        async () => assert.deepEqual(await holdings(machine), had),
-        WAIT,
-      );
+    const allHave = async (wanted) => {
+      for (const machine of machines)
+        await eventuallyHolds(
+          `${machine.name} has all`,
+          async () => assert.deepEqual(await holdings(machine), wanted),
+          WAIT,
+        );
+    };
+    await allHave(had);
+    const withHashes = async () => {
+      const grep = ['grep', '-rqF', '$y$j9T$', AGENT_STATE, '/etc/userdb'];
+      return (await Promise.all(machines.map((it) => it.exec(grep)))).filter(({ code }) => code === 0).length;
+    };
+    assert.equal(await withHashes(), 4);
+
+    const long = await submit(first, { prefix: 'long-closing-', count: 4, seconds: 60 });
+    const burst = submit(first, { prefix: 'closing-', count: 40, seconds: 1, pauseSeconds: 1.5 });
+    await first.must(['node-agent', 'admission', 'close', '--yes']);
+    await first.until('it is closed', (it) => it.admission?.state === 'closed', WAIT.deadlineMs);
+    accepted.push(...long.accepted, ...(await burst).accepted);
+    await eventuallyHolds('the worker has no hash', async () => assert.equal(await withHashes(), 3), WAIT);
+    await settled(machines, WAIT);
+    await allHave({ ...had, tokens: [] });
     await first.must(['scontrol', 'release', held.accepted.map(({ job }) => job).join()]);
     await drained(first);
     const ledger = await readLedger(machines);
@@ -73,7 +93,7 @@ test("a cluster of e3b34e43 gets today's agent node by node, under jobs, and los
       times,
       accepted.map(({ tag }) => [tag, 1, 1]),
     );
-    assert.equal(accepted.length, 72);
+    assert.equal(accepted.length, 139);
     // The old image has all that today's recovery of the queue needs.
     await assertSubmittedAsUsers(await holderOf(machines, 'slurm-controller'), machines);
   });

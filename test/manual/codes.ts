@@ -18,6 +18,13 @@ export const CONDITIONS: readonly Meaning[] = [
     'the cluster key changed while this node was off; it asks for the new one automatically',
   ],
   [['rotation.stuck'], 'a key change waits for the named node'],
+  [['consensus.closed-key'], 'this new node has the key of a closed cluster, and has not found that cluster'],
+  [['core.no-secret'], 'this node is to be a core node, and no other one has given it the core secret'],
+  [['core.relay'], 'this voter cannot listen for the requests of workers'],
+  [
+    ['core.leftover'],
+    'this worker keeps data of an earlier cluster or membership, which may be the only copy',
+  ],
   [['key.lost'], 'the key file was removed while the agent was running; the node keeps using that key'],
   [
     ['identity.corrupted', 'identity.mismatch', 'identity.mode', 'identity.owner'],
@@ -238,6 +245,7 @@ export const EVENTS: readonly Meaning[] = [
     ['key.rotation', 'key.rotated', 'key.given', 'key.taken'],
     'the steps of a key change, its end; a node that was off got the new key',
   ],
+  [['core.promoted', 'core.demoted'], 'this node became a core node, or a worker'],
   [['peer.refused'], 'a peer failed authentication, or is not understood: address and reason'],
   [
     ['condition.begun', 'condition.ended'],

@@ -83,11 +83,22 @@ export const PORT_SETTINGS = [
   },
 ] as const satisfies readonly PortSetting[];
 
+/** Where the voters of a closed cluster pass the requests of workers on to etcd. */
+export const RELAY_PORT = 7372;
+
 /** Those that nobody can set. */
 const FIXED: readonly Port[] = [
   { port: 22, protocol: 'tcp', audience: 'lan', summary: 'SSH' },
   { port: 123, protocol: 'udp', audience: 'mesh', summary: 'time (chrony)', boundToMesh: true },
   { port: 5353, protocol: 'udp', audience: 'lan', summary: 'beacons by mDNS' },
+  {
+    port: RELAY_PORT,
+    protocol: 'tcp',
+    audience: 'mesh',
+    summary: 'etcd for workers',
+    systemOnly: true,
+    boundToMesh: true,
+  },
 ];
 
 /** The ports of the machine and the agent itself, without those of workloads. Pure. */

@@ -50,6 +50,8 @@ export const cardSchema = z.object({
   genesis: genesisSchema.optional(),
   /** Seconds since 1970 at which the machine started, by its clock of now: it changes when that clock is set. */
   bootedAt: z.int().optional().catch(undefined),
+  /** Its agent can be a core node or a worker of a closed cluster. */
+  knowsCore: z.literal(true).optional().catch(undefined),
   /** Absent without an sshd. */
   hostKey: hostKey.optional().catch(undefined),
 });

@@ -22,6 +22,9 @@ export const KEYS = {
   admission: `${PREFIX}admission/state`,
   /** The cluster key must be replaced, for the nodes that registered before this key was created. */
   lockOut: `${PREFIX}admission/lock-out`,
+  /** The core secret behind a new cluster key, sealed for a member of etcd. */
+  sealedSecret: (fingerprint: string, id: string) => `${PREFIX}core-sealed/${fingerprint}/${id}`,
+  rotationAck: (id: string) => `${PREFIX}rotation-acks/${id}`,
   /** Bound to a lease: a machine with an old seed asks to join. */
   waiting: (id: string) => `${PREFIX}waiting/${id}`,
   /** The step that the cluster agreed on. */

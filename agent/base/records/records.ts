@@ -140,6 +140,8 @@ export const accountRecord = z.object({
   logouts: z.int().optional(),
   keys: z.array(sshKey),
   password: yescryptHash.optional(),
+  /** What a worker gets in the place of `password`. */
+  hasPassword: z.boolean().optional(),
   /** For one login to the notebooks: SHA-256 of its secret, and its end in seconds since 1970. */
   link: z.object({ digest: z.string().regex(/^[0-9a-f]{64}$/), until: z.int() }).optional(),
   disabled: z.boolean().optional(),

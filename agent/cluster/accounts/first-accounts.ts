@@ -63,7 +63,8 @@ export function createFirstAccounts({
     outputs: [],
     async reconcile(view): Promise<Outcome> {
       const registry = view.get('registry');
-      if (registry === undefined || view.get('consensus')?.quorum !== true) return {};
+      const { quorum, isRelayed } = view.get('consensus') ?? {};
+      if (registry === undefined || !quorum || isRelayed) return {};
       const known = new Set(registry.accounts?.first);
       const users = view.get('facts')?.settings.settings?.users ?? [];
       const conditions: FoundCondition[] = [];

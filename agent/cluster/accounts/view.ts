@@ -45,7 +45,7 @@ export function viewOf(
       ...{ admin: user.groups.includes(ADMINS.id), disabled: user.disabled === true },
       groups: groupsOf(user).map(({ name }) => name),
       keys: user.keys.map(viewOfKey),
-      password: user.password !== undefined,
+      password: user.hasPassword ?? user.password !== undefined,
     })),
     groups: all.map(({ name, id }) => ({
       ...{ name, id },

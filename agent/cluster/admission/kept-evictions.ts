@@ -90,13 +90,13 @@ export function keptEvictionsController({ etcd, state, events, wallClock }: Kept
     inputs: ['consensus', 'registry'],
     outputs: [],
     async reconcile(view): Promise<Outcome> {
-      const { genesis, quorum = false } = view.get('consensus') ?? {};
+      const { genesis, quorum = false, isRelayed } = view.get('consensus') ?? {};
       const registry = view.get('registry');
       if (genesis === undefined || registry === undefined || !quorum) return {};
       kept ??= await loadKeptEvictions(state);
       try {
         if (isHeir(genesis, kept)) {
-          for (const node of await carryOver(etcd, kept, wallClock())) {
+          for (const node of isRelayed ? [] : await carryOver(etcd, kept, wallClock())) {
             const name = kept.evicted[node] ?? node;
             events.record({
               kind: 'node.evicted',

@@ -120,14 +120,9 @@ export function createTokenStore({ etcd, now, random }: TokenStoreDeps) {
 }
 
 async function readTokens(etcd: TokenEtcd) {
-  const { responses } = await etcd.txn({
-    compare: [],
-    success: [
-      { kind: 'range', key: KEYS.token(''), prefix: true },
-      { kind: 'range', key: KEYS.tokenLife(''), prefix: true, keysOnly: true },
-    ],
-  });
-  const [records = [], lives = []] = responses.map((found) => (found.kind === 'range' ? found.kvs : []));
+  // In this order: a token that is created in between must not look expired.
+  const { kvs: records } = await etcd.range(KEYS.token(''), { prefix: true });
+  const { kvs: lives } = await etcd.range(KEYS.tokenLife(''), { prefix: true, keysOnly: true });
   const live = new Set(lives.map(({ key }) => key.slice(KEYS.tokenLife('').length)));
   return records.flatMap(({ key, value }) => {
     const id = key.slice(KEYS.token('').length);

@@ -42,6 +42,7 @@ function plain(code: string): string {
  * Lists the machine, and gives it the key once it is admitted.
  *
  * @param key undefined while it is being replaced
+ * @param enter puts it on the list
  * @throws EtcdError
  */
 export async function answerApplicant(
@@ -49,10 +50,10 @@ export async function answerApplicant(
   { waiting = [] }: Pick<Registry, 'waiting'>,
   applicant: Omit<Waiting, 'admitted'>,
   key: () => Promise<Buffer | undefined>,
+  enter: () => Promise<unknown> = () => list(etcd, { ...applicant, admitted: false }),
 ): Promise<z.infer<typeof verdict>> {
   const listed = waiting.find(({ id }) => id === applicant.id);
-  if (listed === undefined && waiting.length < MOST_WAITING)
-    await list(etcd, { ...applicant, admitted: false });
+  if (listed === undefined && waiting.length < MOST_WAITING) await enter();
   if (!listed?.admitted) return { closed: true };
   const clusterKey = (await key())?.toString('base64');
   // This node's copy may be older than an eviction.

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AgentError } from '../../base/errors.ts';
+import { type CoreSecrets, saveSecrets } from '../../node/identity/core-secret.ts';
 import type { ClusterKey, NextKey, RotationMark } from '../../node/identity/key-uses.ts';
 import {
   loadRetiredKeys,
@@ -22,6 +23,8 @@ export interface KeyHolder {
    */
   adopt(next: Pick<NextKey, 'key'>): Promise<void>;
   forgetNext(): Promise<void>;
+  /** Replaces all core secrets of this node. */
+  holdSecrets(secrets: CoreSecrets): Promise<void>;
   /** Note that a rotation was reached, before its key is held. */
   reach(mark: RotationMark): Promise<void>;
   /** Called whenever {@link now} says something else than before; there is one listener. */
@@ -75,6 +78,10 @@ export async function createKeyHolder(state: string, wallClock: () => Date): Pro
     },
     async forgetNext() {
       await forgetNextKey(state);
+      await load();
+    },
+    async holdSecrets(secrets) {
+      await saveSecrets(state, secrets);
       await load();
     },
     async reach(mark) {

@@ -4,15 +4,15 @@ import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Card } from '../../base/records/card.ts';
 import { KEYS } from '../../base/records/keys.ts';
+import { hasCoreSecret } from '../../node/identity/core-secret.ts';
 import type { ClusterKey } from '../../node/identity/key-uses.ts';
 import { fingerprint } from '../../node/identity/keys.ts';
 import { retire } from '../../node/identity/retired-keys.ts';
 import type { Controller, View } from '../engine/controller.ts';
-import { selfIn } from '../engine/self.ts';
 import type { Op } from '../etcd/types.ts';
 import { readRegistry } from '../registry/read.ts';
 import type { Registry } from '../registry/registry.ts';
-import { recipientsOf } from './recipients.ts';
+import { keepersIn, recipientsOf, withoutCoreSupport } from './recipients.ts';
 import { beginRotation, type RotationEtcd, readRecipients, readRotation } from './rotation-records.ts';
 
 interface LockOutDeps {
@@ -46,40 +46,17 @@ export function closing(
 }
 
 export function lockOutController(deps: LockOutDeps): Controller {
-  let hadNoCluster = false;
   return {
     name: 'lock-out',
     inputs: ['consensus', 'registry'],
     outputs: [],
     async reconcile(view) {
-      const [consensus, registry, self] = [
-        view.get('consensus'),
-        view.get('registry'),
-        selfIn(view)?.identity.id,
-      ];
-      hadNoCluster ||= consensus !== undefined && consensus.genesis === undefined;
-      if (!consensus?.quorum || registry === undefined) return {};
-      const isFounder =
-        hadNoCluster && consensus.genesis?.founder === self && !consensus.genesis?.ancestors?.length;
-      try {
-        if (isFounder && registry.admission === undefined) await markOpen(deps.etcd);
-        if (!registry.locksOut || consensus.place !== 'voter') return {};
-        await lockOutStep(deps, view);
-      } catch (error) {
-        expected(error, 'etcd.', 'rotation.under-way');
-      }
+      const { quorum, place } = view.get('consensus') ?? {};
+      if (!quorum || place !== 'voter' || !view.get('registry')?.locksOut) return {};
+      await lockOutStep(deps, view).catch((error) => expected(error, 'etcd.', 'rotation.'));
       return { againMs: AGAIN_MS };
     },
   };
-}
-
-/** Without this record, `evict` keeps the key, as operators of older clusters expect. */
-async function markOpen(etcd: RotationEtcd): Promise<void> {
-  const [key, value] = [KEYS.admission, JSON.stringify({ closed: false, seeds: [] })];
-  await etcd.txn({
-    compare: [{ key, target: 'create', value: '0' }],
-    success: [{ kind: 'put', key, value }],
-  });
 }
 
 /** Begins a rotation, or ends the lock-out after one that no evicted node was part of. Safe to repeat. @throws EtcdError */
@@ -101,8 +78,10 @@ export async function lockOutStep(deps: LockOutDeps, view: Pick<View, 'get'>): P
     );
     const members = nodes.filter(({ id }) => early.has(KEYS.node(id)) || holders.has(id));
     const recipients = recipientsOf(members, evicted, view.get('facts')?.settings.settings?.mesh.range ?? '');
+    const hasCore = hasCoreSecret(held.current) || withoutCoreSupport(members, evicted).length === 0;
     await beginRotation(etcd, recipients, held.current, deps.randomBytes, deps.wallClock(), {
       reached: held.reached?.number,
+      core: hasCore ? keepersIn(view.get('consensus')) : undefined,
     });
     return;
   }

@@ -1,6 +1,7 @@
 import { AgentError } from '../../base/errors.ts';
-import { PREFIX } from '../../base/records/keys.ts';
+import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import { parseValue } from '../../base/records/records.ts';
+import { keyOfSecret } from '../../node/identity/core-secret.ts';
 import type { Phase } from '../../node/identity/key-uses.ts';
 import { fingerprint } from '../../node/identity/keys.ts';
 import { END_TOKENS, endedTokens } from '../admission/token-store.ts';
@@ -9,7 +10,7 @@ import { type Ack, ackSchema, type Rotation, rotationSchema } from './rotation.t
 import { openSealed, seal } from './seal.ts';
 
 const ROTATION_KEY = `${PREFIX}rotation`;
-const ACKS = `${PREFIX}rotation-acks/`;
+const ACKS = KEYS.rotationAck('');
 const SEALED = `${PREFIX}rotation-sealed/`;
 
 export type RotationEtcd = Pick<EtcdClient, 'range' | 'put' | 'delete' | 'txn'>;
@@ -51,6 +52,8 @@ interface BeginOptions {
   readonly reached?: number | undefined;
   /** Also in the place of one that has not ended: the data is of a snapshot. */
   readonly instead?: boolean | undefined;
+  /** Derive the new key from a core secret, and seal that for these recipients. */
+  readonly core?: readonly string[] | undefined;
 }
 
 /**
@@ -66,12 +69,13 @@ export async function beginRotation(
   oldKey: Buffer,
   random: (bytes: number) => Buffer,
   now: Date,
-  { reached = 0, instead = false }: BeginOptions = {},
+  { reached = 0, instead = false, core }: BeginOptions = {},
 ): Promise<BegunRotation> {
   const before = await readRotation(etcd);
   if (before !== undefined && before.rotation.phase !== 'done' && !instead)
     throw underWay(before.rotation.phase);
-  const newKey = random(32);
+  const secret = random(32);
+  const newKey = core === undefined ? secret : keyOfSecret(secret);
   const rotation: Rotation = {
     id: random(8).toString('hex'),
     number: Math.max(reached, before?.rotation.number ?? 0) + 1,
@@ -81,6 +85,12 @@ export async function beginRotation(
     startedAt: now.toISOString(),
   };
   for (const recipient of recipients) await addRecipient(etcd, rotation.id, recipient, newKey, random(32));
+  const keepers = recipients.filter(({ id }) => core?.includes(id));
+  if (core !== undefined && keepers.length === 0) throw noKeeper();
+  for (const { id, meshKey } of keepers) {
+    const key = KEYS.sealedSecret(rotation.newFingerprint, id);
+    await etcd.put(key, seal(secret, Buffer.from(meshKey, 'base64'), key, random(32)));
+  }
   const { succeeded, responses } = await etcd.txn({
     compare: [{ key: ROTATION_KEY, target: 'mod', value: before?.revision ?? '0' }],
     success: [
@@ -90,11 +100,27 @@ export async function beginRotation(
     ],
   });
   if (!succeeded) {
-    await etcd.delete(sealedKey(rotation.id, ''), { prefix: true });
+    await removeCopies(etcd, rotation);
     throw underWay('distribute');
   }
-  if (before !== undefined) await etcd.delete(sealedKey(before.rotation.id, ''), { prefix: true });
+  if (before !== undefined) await removeCopies(etcd, before.rotation);
   return { rotation, endedTokens: endedTokens(responses[0]) };
+}
+
+async function removeCopies(etcd: RotationEtcd, { id, newFingerprint }: Rotation): Promise<void> {
+  await etcd.delete(sealedKey(id, ''), { prefix: true });
+  await etcd.delete(KEYS.sealedSecret(newFingerprint, ''), { prefix: true });
+}
+
+/** Our copy of the core secret behind a key; undefined when there is none for us. */
+export async function takeSealedSecret(
+  etcd: Pick<RotationEtcd, 'range'>,
+  key: Buffer,
+  self: string,
+  meshPrivateKey: Uint8Array,
+): Promise<Buffer | undefined> {
+  const [kv] = (await etcd.range(KEYS.sealedSecret(fingerprint(key), self))).kvs;
+  return kv && openSealed(kv.value, meshPrivateKey, kv.key);
 }
 
 /** Our copy of the new key; undefined when there is none for us. */
@@ -183,6 +209,15 @@ export async function moveRotation(
 
 function sealedKey(rotation: string, node: string): string {
   return `${SEALED}${rotation}/${node}`;
+}
+
+function noKeeper(): AgentError {
+  return new AgentError({
+    code: 'rotation.no-voter',
+    exit: 'notDone',
+    message: 'cannot replace the cluster key: no voter is registered',
+    fix: 'retry when node-agent status shows a quorum',
+  });
 }
 
 function underWay(phase: Phase): AgentError {

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
 import { files, processes } from '../../base/host.ts';
 import { readRecord } from '../../base/own-record.ts';
+import { loadSecrets } from '../../node/identity/core-secret.ts';
 import { decodeKey, refuseLooseFile } from '../../node/identity/identity.ts';
 import { keyFile, loadKey } from '../../node/identity/key-store.ts';
 import { type ClusterKey, type NextKey, PHASES, type RotationMark } from '../../node/identity/key-uses.ts';
@@ -32,7 +33,8 @@ export async function loadHeldKeys(state: string): Promise<Omit<ClusterKey, 'pre
   if (current === undefined) return undefined;
   const next = await loadNext(nextKeyFile(state));
   const reached = await loadReached(state);
-  return { current, ...(next === undefined ? {} : { next }), ...(reached === undefined ? {} : { reached }) };
+  const secrets = await loadSecrets(state);
+  return { current, ...(next && { next }), ...(reached && { reached }), ...(secrets && { secrets }) };
 }
 
 async function loadNext(file: string): Promise<NextKey | undefined> {

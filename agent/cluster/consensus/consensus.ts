@@ -25,10 +25,10 @@ export interface ConsensusPart {
   leave(): Promise<string>;
   /** Rejoin after {@link leave}. */
   rejoin(): Promise<void>;
+  /** @param caKeys for etcd, on a node that has none. @throws AgentError `recover.*` */
+  recoverFromSnapshot(file: string | undefined, after?: AfterRecovery, caKeys?: CaKeys): Promise<Recovered>;
   /** @throws AgentError `recover.*` */
-  recoverFromSnapshot(file: string | undefined, after?: AfterRecovery): Promise<Recovered>;
-  /** @throws AgentError `recover.*` */
-  forceNewCluster(after?: AfterRecovery): Promise<Recovered>;
+  forceNewCluster(after?: AfterRecovery, caKeys?: CaKeys): Promise<Recovered>;
   /** Ask every node that we know how it sees the cluster: before {@link recoverFromSnapshot} and the like. */
   survey(): Promise<Survey>;
   /** Follow the cluster that this node recovered from ours, or whose key it has. */
@@ -42,6 +42,8 @@ export interface ConsensusPart {
   /** The files for etcd match these CA keys, and etcd, if it runs here, uses them. */
   hasApplied(caKeys: readonly Uint8Array[]): boolean;
 }
+
+type CaKeys = readonly Uint8Array[];
 
 const KINDS: readonly FoundingKind[] = ['promise', 'adopt'];
 
@@ -115,9 +117,10 @@ export function createConsensus(deps: LifeDeps & { readonly isWaiting?: () => bo
       await keeper.change((durable) => ({ ...durable, left: undefined }));
       nudge();
     },
-    recoverFromSnapshot: (file, after) =>
-      turns.order(() => recoverFromSnapshot(recoveryOf(living(), deps), file, after)),
-    forceNewCluster: (after) => turns.order(() => forceNewCluster(recoveryOf(living(), deps), after)),
+    recoverFromSnapshot: (file, after, caKeys) =>
+      turns.order(async () => recoverFromSnapshot(await recoveryOf(living(), deps, caKeys), file, after)),
+    forceNewCluster: (after, caKeys) =>
+      turns.order(async () => forceNewCluster(await recoveryOf(living(), deps, caKeys), after)),
     async survey() {
       const { keeper, inputs, observation, surveyed } = living();
       const others = await surveyNodes(channel, inputs(), keeper.now().voters ?? [], observation());
@@ -136,10 +139,15 @@ export function createConsensus(deps: LifeDeps & { readonly isWaiting?: () => bo
   };
 }
 
-function recoveryOf({ identity, keeper, member, inputs }: Life, { paths, log }: LifeDeps): RecoverDeps {
+async function recoveryOf(
+  { identity, keeper, member, inputs }: Life,
+  { paths, log }: LifeDeps,
+  caKeys?: CaKeys,
+): Promise<RecoverDeps> {
   const { self, settings, mesh, timers } = inputs();
   if (!mesh?.ready || mesh.address === undefined)
     throw notYet('recover.mesh', 'the mesh is not up, and etcd needs its address', 'why');
+  if (caKeys !== undefined) await member.etcd.certify(caKeys, self, mesh.address);
   const { peer_port: peerPort, client_port: clientPort } = settings.consensus;
   return {
     ...{ paths, log, keeper, identity, etcd: member.etcd },

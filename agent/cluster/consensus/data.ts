@@ -51,6 +51,14 @@ async function forgetOldest(state: string, log: Pick<Log, 'warning'>): Promise<v
   }
 }
 
+/** All data that was set aside. */
+export async function asidesIn(state: string): Promise<{ folder: string; isCopied: boolean }[]> {
+  return (await asides(state)).map((name) => ({
+    folder: path.join(state, name),
+    isCopied: name.endsWith(COPIED),
+  }));
+}
+
 async function asides(state: string): Promise<string[]> {
   const found = (await files.list(state)) ?? [];
   return found.filter(({ name }) => name.startsWith('etcd.aside-')).map(({ name }) => name);

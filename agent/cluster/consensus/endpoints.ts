@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { RELAY_PORT } from '../../base/config/ports.ts';
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import type { MemberInputs } from './member-inputs.ts';
@@ -44,9 +46,23 @@ export function carriersHere(
 }
 
 /** The node that has this peer URL. */
-export function idBehind({ cards, mesh }: MemberInputs, url: string): string | undefined {
+export function idBehind(
+  { cards, mesh }: Pick<MemberInputs, 'cards' | 'mesh'>,
+  url: string,
+): string | undefined {
   return cards.find(({ card }) => {
     const address = mesh?.peers.find(({ id }) => id === card.id)?.address ?? card.meshAddress;
     return peerUrlOf(address, card.ports.raft) === url;
   })?.card.id;
+}
+
+/** The endpoints as this node reaches them. Each worker begins at another relay, so that the voters share the load. Pure. */
+export function reachable(
+  endpoints: readonly string[],
+  { self, isRelayed }: Pick<MemberInputs, 'self' | 'isRelayed'>,
+): readonly string[] {
+  if (!isRelayed) return endpoints;
+  const relays = endpoints.map((url) => url.replace(/:\d+$/, `:${RELAY_PORT}`));
+  const first = hash('sha256', self, 'buffer').readUInt16BE() % relays.length;
+  return [...relays.slice(first), ...relays.slice(0, first)];
 }

@@ -1,10 +1,11 @@
 import type { Identity } from '../../node/identity/identity.ts';
-import { caKeysOf } from '../../node/identity/key-uses.ts';
+import { caKeysOf, isRelayed } from '../../node/identity/key-uses.ts';
 import { ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
 import type { ObservationInputs } from '../genesis/observation.ts';
 import { usualTimers } from '../timers/resource.ts';
+import { barredIn } from './barred.ts';
 import type { MemberInputs } from './member-inputs.ts';
 
 /** What consensus reads of the other resources. */
@@ -22,6 +23,8 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
     self: identity.id,
     settings,
     caKeys: caKeysOf(key),
+    isRelayed: isRelayed(key),
+    barred: barredIn(view),
     mesh: view.get('mesh'),
     timers: view.get('timers') ?? usualTimers(settings),
     gossip: view.get('gossip'),

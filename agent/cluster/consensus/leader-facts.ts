@@ -21,6 +21,7 @@ export interface LeaderInputs {
   readonly mesh: Mesh;
   readonly nowMs: number;
   readonly graceMs: number;
+  readonly barred?: ReadonlySet<string> | undefined;
 }
 
 /** Times are monotonic ms. */
@@ -49,6 +50,7 @@ export function leadershipOf(
   return {
     ...{ self, cards, gossip, mesh, nowMs, members, status },
     uuid: genesis.uuid,
+    barred: inputs.barred,
     ownPeerUrl: peerUrlHere(inputs),
     graceMs: timers.graceSeconds * 1000,
   };
@@ -138,5 +140,5 @@ function nodesOf(inputs: LeaderInputs, failedMs: ReadonlyMap<string, number>): N
       version: card.versions.etcd,
     };
   });
-  return [own, ...others];
+  return [own, ...others].map((node) => (inputs.barred?.has(node.id) ? { ...node, isBarred: true } : node));
 }

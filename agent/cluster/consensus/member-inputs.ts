@@ -5,6 +5,10 @@ export interface MemberInputs {
   readonly self: string;
   readonly settings: Settings;
   readonly caKeys: readonly Uint8Array[];
+  /** See `isRelayed`: etcd must not start here. */
+  readonly isRelayed?: boolean;
+  /** Ids of the nodes that a closed cluster does not make voters. */
+  readonly barred?: ReadonlySet<string>;
   readonly mesh: Mesh | undefined;
   readonly timers: Timers;
   readonly gossip: Gossip | undefined;

@@ -5,7 +5,7 @@ import type { Mesh } from '../engine/resources.ts';
 import type { UnitState } from '../engine/units.ts';
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
-import { idBehind, otherEndpoints } from './endpoints.ts';
+import { idBehind, otherEndpoints, reachable } from './endpoints.ts';
 import { type JoiningStep, mayBegin, ownMember, planJoining } from './joining.ts';
 import { markOf, type Wish } from './local-etcd.ts';
 import type { MemberInputs } from './member-inputs.ts';
@@ -122,6 +122,7 @@ export function whomToAsk(
   const { self } = inputs;
   const remembered = look.members ?? look.remembered;
   const others = otherEndpoints(inputs, remembered, genesis?.uuid, looksInVain);
+  if (inputs.isRelayed) return { local: undefined, endpoints: reachable(others, inputs) };
   // An etcd of a cluster that this node has left answers for that cluster until its data is set aside.
   if (unit.state !== 'running' || staleData) return { local: undefined, endpoints: others };
   const votes = remembered.some(({ name, learner }) => name === self && !learner);
@@ -133,7 +134,7 @@ export function whomToAsk(
 export function stepMember(before: MemberState, inputs: ReadyInputs, seen: MemberSeen): MemberStep {
   const { durable, unit, hasData, past } = seen;
   const looked = afterLook(before, inputs, seen);
-  const joining = planJoining({
+  const planned = planJoining({
     durable,
     self: inputs.self,
     ownPeerUrl: peerUrlHere(inputs),
@@ -145,6 +146,7 @@ export function stepMember(before: MemberState, inputs: ReadyInputs, seen: Membe
     absentSinceMs: looked.absentSinceMs,
     nowMs: inputs.nowMs,
   });
+  const joining: JoiningStep = inputs.isRelayed && planned.kind === 'start' ? { kind: 'client' } : planned;
   const { state, actions } = carryOn(looked, joining, inputs, seen);
   return { state, joining, actions, greeting: greetingOf(state, inputs, durable) };
 }
@@ -178,7 +180,7 @@ function carryOn(
     case 'client':
       return { state: { ...state, appliedKeys: markOf(inputs.caKeys) }, actions: [] };
     case 'run':
-      return whileRunning(state, inputs, seen);
+      return inputs.isRelayed ? { state, actions: [] } : whileRunning(state, inputs, seen);
     default:
       return { state, actions: [] };
   }

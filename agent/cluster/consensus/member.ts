@@ -4,11 +4,12 @@ import { expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
+import { KEYS } from '../../base/records/keys.ts';
 import type { OwnPast } from '../discovery/own-past.ts';
 import type { UnitState, Units } from '../engine/units.ts';
 import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
-import type { EtcdClient } from '../etcd/types.ts';
+import type { EtcdClient, Txn } from '../etcd/types.ts';
 import type { Keeper } from '../genesis/durable.ts';
 import { holdsData, setAside } from './data.ts';
 import { carriersHere } from './endpoints.ts';
@@ -76,6 +77,10 @@ interface MemberDeps {
 }
 
 const ALARMS_MS = 15_000;
+const MARK_OPEN: Txn = {
+  compare: [{ key: KEYS.admission, target: 'create', value: '0' }],
+  success: [{ kind: 'put', key: KEYS.admission, value: JSON.stringify({ closed: false, seeds: [] }) }],
+};
 
 export function createMember({ paths, units, log, keeper, mayRestart, past }: MemberDeps): Member {
   const etcd = createLocalEtcd(paths, units);
@@ -152,7 +157,8 @@ export function createMember({ paths, units, log, keeper, mayRestart, past }: Me
         await carryOut(action, wish, nowMs, { client, etcd, keeper, log, paths });
       if (step.greeting) state = { ...state, greeted: await greet(client, step.greeting, self) };
       const members = state.look.members ?? [];
-      await snapshots.look(keepsSnapshots(self, members, [self, ...companions]), endpointsOf(members), nowMs);
+      const keeps = !inputs.isRelayed && keepsSnapshots(self, members, [self, ...companions]);
+      await snapshots.look(keeps, endpointsOf(members), nowMs);
       const membership = await serve(inputs).catch(refused);
       return viewOf(state, unit, step.joining, membership);
     },
@@ -209,6 +215,8 @@ async function greet(client: EtcdClient, { founded, stays }: Greeting, self: str
   try {
     if (founded !== undefined) {
       const [kv] = (await client.range(GENESIS_KEY)).kvs;
+      // Without this record, `evict` keeps the key, as operators of older clusters expect.
+      if (kv === undefined) await client.txn(MARK_OPEN);
       if (uuidIn(kv?.value ?? '') !== founded.uuid) await client.put(GENESIS_KEY, JSON.stringify(founded));
     }
     if (stays) await client.delete(wishKey('leaving', self));

@@ -63,6 +63,49 @@ describe('membership, simulated', () => {
     }
   });
 
+  test('votes move from barred nodes to the others, and three voters remain throughout', () => {
+    for (let seed = 1; seed <= SCHEDULES; seed++) {
+      const random = randomFrom(seed);
+      const ensemble = createEnsemble(3 + random.below(7), random);
+      run(ensemble, 120, `seed ${seed}`);
+      for (const one of ensemble.nodes) one.isBarred = random.chance(0.5);
+      const allowed = ensemble.nodes.filter(({ isBarred }) => !isBarred).map(({ id }) => id);
+      const before = names(ensemble);
+      for (let second = 0; second < 900; second++) {
+        ensemble.tick();
+        assert.ok(names(ensemble).length >= 3, `seed ${seed}`);
+        for (const id of names(ensemble))
+          assert.ok(before.includes(id) || allowed.includes(id), `seed ${seed}`);
+      }
+      const wanted = allowed.length >= 5 ? targetVoters(ensemble.nodes.length) : 3;
+      assert.equal(names(ensemble).length, wanted, `seed ${seed}`);
+      const voting = names(ensemble).filter((id) => allowed.includes(id));
+      assert.equal(voting.length, Math.min(wanted, allowed.length), `seed ${seed}`);
+    }
+  });
+
+  test('a barred node keeps the only copy beside the last voter, and does not become a voter', () => {
+    const ensemble = createEnsemble(3, randomFrom(1));
+    run(ensemble, 120, 'three');
+    for (const one of ensemble.nodes) one.isBarred = true;
+    ensemble.leaving.add('node2');
+    run(ensemble, 60, 'one leaves');
+    Object.assign(node(ensemble, 2), { left: true, up: false });
+    run(ensemble, 2_000, 'two');
+    assert.equal(ensemble.members.length, 2);
+
+    const grown = createEnsemble(3, randomFrom(1));
+    node(grown, 2).up = false;
+    run(grown, 120, 'two of three');
+    node(grown, 1).isBarred = true;
+    node(grown, 2).up = true;
+    run(grown, 600, 'the third comes');
+    assert.deepEqual(
+      grown.members.map(({ name }) => name),
+      ['node0', 'node2'],
+    );
+  });
+
   test('one voter below three machines, three below seven, then five', () => {
     for (const [size, voters] of [
       [1, 1],

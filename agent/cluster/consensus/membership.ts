@@ -48,6 +48,8 @@ export interface NodeFacts {
   readonly flapped: boolean;
   /** Of its etcd: `3.5.16`. */
   readonly version: string;
+  /** It is not to become a voter, and gives up its vote once another node can take it. */
+  readonly isBarred?: boolean;
 }
 
 export type MembershipStep =
@@ -67,6 +69,7 @@ const STEADY_AGAIN_MS = 30_000;
 const SURPLUS_MS = 10 * 60_000;
 /** etcd promotes at 90 % of the leader's log; a little more spares refusals. */
 const READY = 0.9;
+const BARRED = 'it has the label core=no';
 
 /** The next change of members, or why there is none. Pure. */
 export function planMembership(facts: MembershipFacts): MembershipStep {
@@ -81,7 +84,7 @@ export function planMembership(facts: MembershipFacts): MembershipStep {
     about ??
     departure(facts) ??
     (learner && !isCopy(facts, learner) ? { kind: 'wait', for: 'the learner to catch up' } : undefined) ??
-    (learner ? undefined : (replacement(facts) ?? growth(facts))) ??
+    (learner ? undefined : (replacement(facts) ?? relief(facts) ?? growth(facts))) ??
     shrinkage(facts) ?? { kind: 'calm' }
   );
 }
@@ -100,6 +103,7 @@ function aboutLearner(facts: MembershipFacts, learner: EtcdMember): MembershipSt
   const goes = node === undefined ? 'it is unknown' : reasonToGo(facts, node.id);
   if (goes !== undefined) return remove(goes);
   const stays = isCopy(facts, learner);
+  if (node?.isBarred && !stays && !isHeirless(facts)) return remove(BARRED);
   if (isDead(facts, learner) && !stays) return remove('it died before it could vote');
   const known = health?.clusterId;
   if (known !== undefined && known !== facts.clusterId) return remove('it belongs to another cluster');
@@ -174,9 +178,31 @@ function growth(facts: MembershipFacts): MembershipStep | undefined {
   const [first] = candidates(facts);
   if (first === undefined) return undefined;
   // Beside a voter that is alone the first one is a copy until there is a third.
-  if (count > 1 && count >= targetVoters(alive.length)) return undefined;
+  const wanted = Math.min(targetVoters(alive.length), wantedVoters(facts));
+  if (count > 1 && count >= wanted + Math.min(1, barredVoters(facts).length)) return undefined;
   if (live < count) return { kind: 'wait', for: 'all voters to be connected' };
   return { kind: 'add', node: first };
+}
+
+/** A barred voter goes after its successor has come, so the cluster tolerates as many failures throughout. */
+function relief(facts: MembershipFacts): MembershipStep | undefined {
+  const { live, count } = voters(facts);
+  const barred = barredVoters(facts);
+  if (barred.length === 0 || count <= Math.max(3, wantedVoters(facts)) || live < count) return undefined;
+  const member = barred.find(({ name }) => name !== facts.self);
+  if (member !== undefined) return { kind: 'remove', member, why: BARRED };
+  const heir = facts.members.find(({ name }) => name !== facts.self);
+  return heir && { kind: 'yield', to: heir, why: BARRED };
+}
+
+function barredVoters({ members, nodes }: MembershipFacts): EtcdMember[] {
+  return members.filter((member) => !member.learner && nodeOf(member, nodes)?.isBarred);
+}
+
+/** Of the known nodes, living or not. Labels lower the number to three, and never further. */
+function wantedVoters({ nodes }: Pick<MembershipFacts, 'nodes'>): number {
+  const usual = targetVoters(nodes.length);
+  return nodes.filter(({ isBarred }) => !isBarred).length < usual ? Math.min(usual, 3) : usual;
 }
 
 /** Only nodes that left make voters surplus; failed ones may return. */
@@ -189,12 +215,14 @@ function shrinkage(facts: MembershipFacts): MembershipStep | undefined {
     .filter(({ learner, name }) => !learner && name !== facts.self)
     .sort((a, b) => order.indexOf(b.name) - order.indexOf(a.name));
   if (member === undefined || !staysSafe(facts, member)) return undefined;
+  // It would not return as the copy of the last voter.
+  if (count === 2 && nodeOf(member, facts.nodes)?.isBarred) return undefined;
   return { kind: 'remove', member, why: 'fewer voters are enough, since nodes have left' };
 }
 
 /** More voters than the known nodes, living or not, ask for. Pure. */
 export function hasSurplus(facts: Pick<MembershipFacts, 'members' | 'nodes'>): boolean {
-  return facts.members.filter(({ learner }) => !learner).length > targetVoters(facts.nodes.length);
+  return facts.members.filter(({ learner }) => !learner).length > wantedVoters(facts);
 }
 
 function candidates(facts: MembershipFacts): NodeFacts[] {
@@ -206,7 +234,7 @@ function candidates(facts: MembershipFacts): NodeFacts[] {
       );
       const steady = facts.nowMs - node.sinceMs >= (node.flapped ? STEADY_AGAIN_MS : STEADY_MS);
       const stays = reasonToGo(facts, node.id, true) === undefined;
-      return node.alive && !taken && steady && stays && seriesOf(node.version) === version;
+      return node.alive && !node.isBarred && !taken && steady && stays && seriesOf(node.version) === version;
     })
     .sort(byPreference);
 }

@@ -1,10 +1,11 @@
 import type { Outcome } from '../engine/controller.ts';
 import type { Consensus, KnownCard, Place } from '../engine/resources.ts';
-import { QUOTA_BYTES } from '../etcd/config.ts';
+import { peerUrlOf, QUOTA_BYTES } from '../etcd/config.ts';
 import type { Durable } from '../genesis/durable.ts';
 import type { FoundingView } from '../genesis/founding.ts';
 import type { Observation } from '../genesis/observation.ts';
 import { conditionsOf } from './conditions.ts';
+import { idBehind, reachable } from './endpoints.ts';
 import type { Inputs } from './inputs.ts';
 import type { MemberView } from './member.ts';
 import { endpointsOf } from './member-status.ts';
@@ -38,6 +39,21 @@ export const LEFT: Outcome = {
   againMs: CALM_MS,
 };
 
+/** Of a new node with the key of a closed cluster: without the core secret it can found none. */
+export const NO_CORE_NODE: Outcome = {
+  outputs: { consensus: NO_CLUSTER },
+  conditions: [
+    {
+      code: 'consensus.closed-key',
+      state: 'waiting',
+      summary: 'looking for the closed cluster that this key belongs to',
+      endedBy:
+        'start that cluster, or run node-agent join ADDRESS; a new cluster needs a new key: clusteros-build init',
+    },
+  ],
+  againMs: SOON_MS,
+};
+
 /** All that one pass has found out. */
 interface PassFacts {
   readonly inputs: Inputs;
@@ -58,7 +74,7 @@ export function outcomeOf(facts: PassFacts) {
   const { peer_port: peerPort, client_port: clientPort } = inputs.settings.consensus;
   const calm = isCalm(facts);
   return {
-    outputs: { consensus: consensusOf(durable, member, inputs.self, tls, snapshot) },
+    outputs: { consensus: consensusOf(durable, member, inputs, tls, snapshot) },
     conditions: conditionsOf({
       ...{ durable, observation, founding, snapshot, peerPort, clientPort },
       ...{ joining: member.joining, unit: member.unit, alarms: member.alarms },
@@ -88,7 +104,7 @@ function isCalm({ durable, member, applied }: PassFacts): boolean {
 function consensusOf(
   durable: Durable,
   seen: MemberView,
-  self: string,
+  inputs: Inputs,
   tls: Consensus['tls'],
   snapshot: SnapshotState,
 ): Consensus {
@@ -96,7 +112,8 @@ function consensusOf(
   if (genesis === undefined) return NO_CLUSTER;
   const { members, remembered, status, leader } = seen.look;
   const known = members ?? remembered;
-  const own = known.find(({ name }) => name === self);
+  const own = known.find(({ name }) => name === inputs.self);
+  const joining = known.flatMap(({ name, peerUrls: [url = ''] }) => (name === '' && idAt(inputs, url)) || []);
   const place: Place = own === undefined ? 'client' : own.learner ? 'learner' : 'voter';
   const quorum = members !== undefined;
   const names = (learner: boolean) =>
@@ -113,7 +130,9 @@ function consensusOf(
     leader: quorum ? leader : undefined,
     voters: names(false),
     learners: names(true),
-    endpoints: clusterId === undefined ? [] : endpointsOf(known),
+    endpoints: clusterId === undefined ? [] : reachable(endpointsOf(known), inputs),
+    ...(inputs.isRelayed && { isRelayed: true }),
+    ...(joining.length > 0 && { joining }),
     tls,
     databaseBytes: status?.dbSize,
     quotaBytes: QUOTA_BYTES,
@@ -123,6 +142,11 @@ function consensusOf(
     ...(durable.follow === undefined ? {} : { follow: durable.follow }),
     ...(snapshot.keeps ? { snapshot: { takenAt: snapshot.newest?.takenAt, failed: snapshot.failed } } : {}),
   };
+}
+
+function idAt(inputs: Inputs, peerUrl: string): string | undefined {
+  const own = peerUrlOf(inputs.mesh?.address ?? '', inputs.settings.consensus.peer_port);
+  return peerUrl === own ? inputs.self : idBehind(inputs, peerUrl);
 }
 
 /** The releases of etcd in our cluster, by node id. Pure. */

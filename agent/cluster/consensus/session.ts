@@ -15,7 +15,7 @@ import { setAside } from './data.ts';
 import { type Inputs, observationInputs } from './inputs.ts';
 import { createMember, type Member, type MemberView } from './member.ts';
 import { renameMissing } from './missing.ts';
-import { LEFT, outcomeOf } from './outcome.ts';
+import { LEFT, NO_CORE_NODE, outcomeOf } from './outcome.ts';
 import type { SurveyAnswer } from './survey.ts';
 
 /** Consensus for as long as the node has one identity. */
@@ -77,6 +77,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
       uuid: keeper.now().genesis?.uuid,
       quorum: last?.look.members !== undefined,
       place,
+      isRelayed: inputs.isRelayed,
       index: last?.look.local ? last.look.status?.raftIndex : undefined,
     }),
     async pass(now, gone) {
@@ -87,6 +88,8 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
         await setAside(paths.state);
         return LEFT;
       }
+      if (inputs.isRelayed && genesis === undefined && observation().geneses.length === 0)
+        return NO_CORE_NODE;
       const hasData = started === true && !staleData;
       const hasRivals = observation().geneses.some((other) => other.genesis.uuid !== genesis?.uuid);
       const found = await founding.pass({

@@ -11,6 +11,7 @@ export interface SurveyAnswer {
   readonly uuid?: string | undefined;
   readonly quorum: boolean;
   readonly place: Consensus['place'];
+  readonly isRelayed?: boolean | undefined;
   /** Of the Raft log that etcd has there: the highest has the newest data. */
   readonly index?: string | undefined;
 }
@@ -35,6 +36,7 @@ const answerSchema = z.object({
   uuid: uuidSchema.optional(),
   quorum: z.boolean(),
   place: z.enum(['none', 'client', 'learner', 'voter']),
+  isRelayed: z.boolean().optional(),
   index: z
     .string()
     .regex(/^\d{1,20}$/)
@@ -60,6 +62,18 @@ export function refuseWhereItLives({ own, others }: Survey): void {
     message: 'refusing to recover: the cluster still has a quorum, and only this node is cut off',
     evidence: living.map(({ name }) => `${name} reaches a majority of the voters`).join('\n'),
     fix: 'repair the network between this node and the voters; see node-agent status',
+  });
+}
+
+/** Core nodes could not follow a worker, which lacks their secret. Pure. @throws AgentError `recover.worker` */
+export function refuseBesideCoreNodes({ own, others }: Survey): void {
+  const core = others.filter(({ answer }) => answer?.isRelayed === false && answer.uuid === own.uuid);
+  if (!own.isRelayed || core.length === 0) return;
+  throw new AgentError({
+    code: 'recover.worker',
+    exit: 'notDone',
+    message: 'refusing to recover on a worker while a core node answers',
+    fix: `run this on ${core.map(({ name }) => name).join(' or ')}`,
   });
 }
 

@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nodeName } from '../../base/config/name.ts';
+import type { Settings } from '../../base/config/settings.ts';
 import { AgentError } from '../../base/errors.ts';
 import { files, network } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
@@ -112,16 +113,11 @@ export function ownCardController(deps: OwnCardDeps): Controller {
         meshKey: wireguardKeys(identity.seed).publicKey.toString('base64'),
         meshAddress,
         addresses: lanAddresses(view.get('links') ?? [], meshAddress),
-        ports: {
-          gossip: settings.gossip.port,
-          peer: settings.discovery.port,
-          mesh: settings.mesh.port,
-          raft: settings.consensus.peer_port,
-          etcd: settings.consensus.client_port,
-        },
+        ports: portsOf(settings),
         versions,
         genesis: view.get('consensus')?.genesis,
         bootedAt: steadyBootedAt(last?.bootedAt, bootedAtMs()),
+        knowsCore: true,
         hostKey: await readHostKey(deps.hostKeyFile),
       };
       const before = last?.id === identity.id ? last : undefined;
@@ -177,6 +173,16 @@ export function nextCard(last: Card | undefined, content: Omit<Card, 'sequence'>
   }
   const before = last?.id === content.id ? last.sequence : 0;
   return { ...content, sequence: Math.min(Math.max(before, seen) + 1, Number.MAX_SAFE_INTEGER) };
+}
+
+function portsOf({ gossip, discovery, mesh, consensus }: Settings): Card['ports'] {
+  return {
+    gossip: gossip.port,
+    peer: discovery.port,
+    mesh: mesh.port,
+    raft: consensus.peer_port,
+    etcd: consensus.client_port,
+  };
 }
 
 /** All addresses of all links, the first of each link before the second of any: the best first. Pure. */

@@ -35,6 +35,8 @@ export interface Resources {
   clockAgrees: boolean;
   /** The cluster's state in etcd, as last seen by watch. Writer: `registry`. */
   registry: Registry;
+  /** Ids of the core nodes, sorted; absent in a cluster that does not tell them from workers. Writer: `core`. */
+  core: readonly string[];
   /** The system has the accounts of the registry; absent before, and in a cluster without any. */
   userdb: 'written';
   /** The roles that run here or elsewhere. Writer: `roles`. */
@@ -143,6 +145,10 @@ export interface Consensus {
   readonly learners: readonly string[];
   /** `https://10.42.x.y:7374` of every started voter: where clients go. */
   readonly endpoints: readonly string[];
+  /** This node has no certificate for etcd, and the endpoints are the relays of the voters. */
+  readonly isRelayed?: true;
+  /** Ids of the nodes that were added as learners, and have not started etcd yet; absent without any. */
+  readonly joining?: readonly string[];
   /** The voters as a majority last said, kept on the disk. */
   readonly lastVoters?: readonly string[];
   /** Set by an operator: the node whose recovered cluster is followed, and whose key is trusted. */

@@ -33,6 +33,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
   let mirror: Mirror | undefined;
   /** UUID of the cluster that the mirror follows. */
   let cluster: string | undefined;
+  let wasRelayed = false;
   let nudge = () => {};
   let lastWrite = { mark: '', atMs: Number.NEGATIVE_INFINITY };
   let absences: Absences = new Map();
@@ -49,13 +50,13 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
     }
   };
 
-  /** A watch continues at a revision, which means nothing in another cluster. */
-  const follow = async ({ uuid, ancestors = [] }: Genesis): Promise<void> => {
-    if (uuid === cluster) return;
+  /** A watch continues at a revision, which means nothing in another cluster; and a relay omits password hashes. */
+  const follow = async ({ uuid, ancestors = [] }: Genesis, isRelayed = false): Promise<void> => {
+    if (uuid === cluster && isRelayed === wasRelayed) return;
     await mirror?.close();
     // After a recovery the last copy serves until the next one is there.
-    read = read && ancestors.includes(cluster ?? '') ? { ...read, version: -1 } : undefined;
-    [mirror, cluster] = [undefined, uuid];
+    read = read && [uuid, ...ancestors].includes(cluster ?? '') ? { ...read, version: -1 } : undefined;
+    [mirror, cluster, wasRelayed] = [undefined, uuid, isRelayed];
   };
 
   return {
@@ -65,7 +66,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
       const consensus = view.get('consensus');
-      if (consensus?.genesis !== undefined) await follow(consensus.genesis);
+      if (consensus?.genesis !== undefined) await follow(consensus.genesis, consensus.isRelayed);
       const last = read && { outputs: { registry: read.found.registry } };
       if (consensus === undefined || consensus.endpoints.length === 0) return last ?? {};
       mirror ??= createMirror(client, log, () => nudge());

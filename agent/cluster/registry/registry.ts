@@ -119,6 +119,7 @@ export interface Account {
   /** As crypt(5) has it. */
   readonly password?: string | undefined;
   /** See `accountRecord`. */
+  readonly hasPassword?: boolean | undefined;
   readonly link?: { readonly digest: string; readonly until: number } | undefined;
   readonly disabled?: boolean | undefined;
   /** Ids of groups; some may be gone. */

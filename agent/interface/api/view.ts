@@ -94,6 +94,8 @@ export interface MemberView {
   readonly meshAddress: string | undefined;
   readonly place: Place;
   readonly leader: boolean;
+  /** False for a worker; absent in a cluster that does not tell them from core nodes. */
+  readonly core?: boolean;
   readonly evicted: boolean;
   readonly roles: readonly string[];
   /** As the registry knows them: of the node's settings, with what operators changed. */
@@ -231,6 +233,7 @@ function membersOf(snapshot: ClusterSnapshot, isoOf: (ms: number) => string): Me
       meshAddress: known?.meshAddress,
       place: placeOf(snapshot, id, labels.has(id)),
       leader: snapshot.consensus?.leader === id,
+      ...(snapshot.core && { core: snapshot.core.includes(id) }),
       evicted: evicted.includes(id),
       roles: held.map(({ role }) => role).sort(),
       labels: labels.get(id) ?? {},

@@ -35,6 +35,7 @@ async function station(t: TestContext, answer: string | undefined = undefined, t
   const wishes: (EvictRequest | undefined)[] = [];
   const running = [{ job: '17', user: 'alice', state: 'RUNNING', name: 'nap' }];
   const handlers = {
+    'GET /v1/admission': () => ({}),
     'POST /v1/leave': () => asked.push('leave') && { done: 'left', note: 'come back soon' },
     'POST /v1/reset': () => asked.push('reset') && { done: 'forgotten' },
     'POST /v1/join': ({ address }) => asked.push(address) && { done: `asks ${address}` },

@@ -3,10 +3,10 @@ import { clock } from '../../base/host.ts';
 import { confirm, isYes } from '../../base/terminal/confirm.ts';
 import { printable } from '../../base/terminal/table.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import { ask } from '../api/client.ts';
+import { onWorker } from '../../runtime/contract/preconditions.ts';
 import { parseDuration } from '../api/since.ts';
-import type { MemberView, StatusDocument } from '../api/view.ts';
-import { admitMachine, closeAdmission } from '../operations/admission.ts';
+import type { MemberView } from '../api/view.ts';
+import { admitMachine, closeAdmission, showAdmission } from '../operations/admission.ts';
 import {
   addJoinAddress,
   evictNode,
@@ -27,8 +27,6 @@ import {
   type YesOptions,
 } from './context.ts';
 import { tokenTable } from './token.ts';
-
-const STATUS_MS = 60_000;
 
 interface LeaveOptions extends YesOptions {
   readonly wait: string;
@@ -95,10 +93,13 @@ async function finishOwnWork(context: Context, wait: Removal['wait'] | undefined
 export async function evict(context: Context, options: EvictOptions, [node = '']: readonly string[]) {
   const wait = waitOf(options);
   const members = await askMembers(context);
+  // Before its jobs are drained for nothing.
+  if (members.some(({ self, core }) => self && core === false))
+    throw onWorker(members.flatMap(({ core, status, name }) => (core && status === 'alive' ? [name] : [])));
   const member = findMember(members, node);
-  const { admission } = await ask<StatusDocument>(context.paths.socket, '/v1/status', STATUS_MS);
+  // Not from the status: an agent that has just started does not know it yet.
+  const replaceKey = !options.keepKey && (await call(context, showAdmission)).closed !== undefined;
   await context.warnOfLoss(member);
-  const replaceKey = admission !== undefined && !options.keepKey;
   const closes = replaceKey
     ? `\n${aboutClosing(members.filter((it) => it !== member))}\nIf it is only broken, and you have its disk, use --keep-key.`
     : '';
@@ -137,6 +138,7 @@ function aboutClosing(members: readonly MemberView[]): string {
       .filter(({ evicted, status }) => !evicted && status !== 'left')
       .map((it) => `  ${described(it)}`),
     'Seeds and tokens stop admitting machines, and browsers need the new certificate: node-agent ca show.',
+    'Only core nodes then keep password hashes and snapshots, and accept commands that change the cluster.',
   ].join('\n');
 }
 

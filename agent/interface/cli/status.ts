@@ -92,6 +92,7 @@ function headLines(it: StatusDocument, now: Date): string[] {
       : line('quorum', quorumWords(it.consensus))),
     ...(it.consensus === undefined ? [] : line('place', placeWords(it.consensus))),
     ...(it.admission === undefined ? [] : line('admission', admissionWords(it.admission, it))),
+    ...(it.members?.some(({ core }) => core) ? line('core', coreWords(it.members)) : []),
     ...(it.timers === undefined ? [] : line('timers', timersWords(it.timers))),
     ...(it.mesh === undefined ? [] : line('mesh', meshWords(it.mesh))),
     ...(it.workloads?.length ? line('workloads', workloadWords(it.workloads)) : []),
@@ -128,9 +129,18 @@ function admissionWords(
   { state }: NonNullable<StatusDocument['admission']>,
   { cluster, members }: StatusDocument,
 ): string {
-  if (state !== 'open') return state === 'closed' ? 'closed' : 'closing: the cluster key is being replaced';
+  if (state === 'closing') return 'closing: the cluster key is being replaced';
+  if (state === 'closed' && members?.some(({ core }) => core)) return 'closed';
+  if (state === 'closed')
+    return 'closed, but all nodes have password hashes; update all agents, then run node-agent admission close';
   const isComplete = countMembers(members).known >= (cluster.expect ?? 2);
   return `open to any machine with the seed${isComplete ? '; once all are here, run node-agent admission close' : ''}`;
+}
+
+function coreWords(members: NonNullable<StatusDocument['members']>): string {
+  const names = members.flatMap(({ core, name }) => (core ? [name] : []));
+  const isCore = members.some(({ core, self }) => core && self);
+  return printable(`${names.join(', ')}; this node is a ${isCore ? 'core node' : 'worker'}`);
 }
 
 function quorumWords(consensus: NonNullable<StatusDocument['consensus']>): string {
@@ -190,8 +200,9 @@ function conditionLines({ code, state, summary, evidence, endedBy, since }: Cond
   ];
 }
 
-function roleLines({ roles = [] }: StatusDocument, now: Date): string[] {
+function roleLines({ roles = [], members }: StatusDocument, now: Date): string[] {
   if (roles.length === 0) return [];
+  const isWorker = members?.some(({ self, core }) => self && core === false);
   const lines = roles.map(({ role, holder, address, since, here }) => [
     role,
     holder ?? 'nobody',
@@ -204,7 +215,7 @@ function roleLines({ roles = [] }: StatusDocument, now: Date): string[] {
     ...roles.flatMap(({ role, summary }) =>
       summary === undefined ? [] : wrapped('  ', `${role}: ${summary}`, WIDTH),
     ),
-    ...roles.flatMap((role) => hereLines(role, now)),
+    ...roles.flatMap((role) => (isWorker && role.holder !== undefined ? [] : hereLines(role, now))),
     ...roles.flatMap(({ role, replica }) =>
       replica === undefined ? [] : wrapped('', replicaWords(role, replica, now), WIDTH),
     ),

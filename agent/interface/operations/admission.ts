@@ -3,19 +3,32 @@ import * as z from 'zod';
 import { expected } from '../../base/errors.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import { evictedRecord, parseValue } from '../../base/records/records.ts';
+import { firstFew } from '../../base/terminal/table.ts';
 import { CLOSED } from '../../cluster/admission/admission.ts';
 import { admit } from '../../cluster/admission/waiting.ts';
 import { closing, lockOutStep } from '../../cluster/cluster-key/lock-out.ts';
+import { withoutCoreSupport } from '../../cluster/cluster-key/recipients.ts';
 import { addRecipient, readRotation, takeSealed } from '../../cluster/cluster-key/rotation-records.ts';
 import { doneSchema } from '../../cluster/engine/done.ts';
 import { selfIn } from '../../cluster/engine/self.ts';
 import type { Op } from '../../cluster/etcd/types.ts';
 import { readRegistry } from '../../cluster/registry/read.ts';
 import type { Registry } from '../../cluster/registry/registry.ts';
+import { hasCoreSecret } from '../../node/identity/core-secret.ts';
 import { fingerprint, wireguardKeys } from '../../node/identity/keys.ts';
 import { defineOperation, emptyRequest } from '../../runtime/contract/operation.ts';
 import { notNow } from '../../runtime/contract/preconditions.ts';
 import type { CoreContext } from './context.ts';
+
+export const showAdmission = defineOperation({
+  method: 'GET',
+  path: '/v1/admission',
+  summary: 'show whether the cluster is closed, as etcd has it now',
+  /** Empty in a cluster that an older agent founded, until it is closed. */
+  response: z.object({ closed: z.boolean().optional() }),
+  needs: ['quorum'],
+  handle: async ({ etcd }: CoreContext) => ({ closed: (await readRegistry(etcd)).admission?.closed }),
+});
 
 export const closeAdmission = defineOperation({
   method: 'POST',
@@ -25,13 +38,22 @@ export const closeAdmission = defineOperation({
   response: doneSchema,
   needs: ['quorum'],
   async handle(context: CoreContext) {
-    const { admission } = await readRegistry(context.etcd);
-    if (admission?.closed) return { done: 'the cluster is closed already' };
+    const { admission, nodes, evicted, locksOut } = await readRegistry(context.etcd);
+    const key = context.get('clusterKey')?.current;
+    const hasCore = key !== undefined && hasCoreSecret(key);
+    const older = hasCore ? [] : withoutCoreSupport(nodes, evicted);
+    const notes = older.length === 0 ? [] : [staysOnAll(older)];
+    if (admission?.closed && (hasCore || locksOut || older.length > 0))
+      return { done: 'the cluster is closed already', note: notes[0] };
     await context.etcd.txn({ compare: [], success: closingOf(context, admission) });
     await beginLockOut(context);
-    return { done: 'the cluster is closed', note: CLOSED };
+    return { done: 'the cluster is closed', note: [CLOSED, ...notes].join('\n') };
   },
 });
+
+function staysOnAll(older: readonly string[]): string {
+  return `Password hashes stay on all nodes, because of the older agent on ${firstFew(older)}. Update it, then run this command again.`;
+}
 
 export const admitMachine = defineOperation({
   method: 'POST',
@@ -52,7 +74,7 @@ export function closingOf({ get, now }: CoreContext, admission: Registry['admiss
 /** At once: a `readmit` may follow. */
 export async function beginLockOut(context: CoreContext): Promise<void> {
   await lockOutStep({ ...context, randomBytes, wallClock: context.now }, context).catch((error) =>
-    expected(error, 'etcd.', 'rotation.under-way'),
+    expected(error, 'etcd.', 'rotation.'),
   );
 }
 

@@ -1,13 +1,15 @@
+import { KEYS } from '../../base/records/keys.ts';
 import { carryAccounts } from '../../cluster/accounts/kept-accounts.ts';
 import { carryOver, loadKeptEvictions } from '../../cluster/admission/kept-evictions.ts';
 import { countOfTokens, END_TOKENS, endedTokens } from '../../cluster/admission/token-store.ts';
 import type { KeyHolder } from '../../cluster/cluster-key/held-keys.ts';
 import { recipientsOf } from '../../cluster/cluster-key/recipients.ts';
 import { isSentWith } from '../../cluster/cluster-key/rotation.ts';
-import { beginRotation, type Recipient } from '../../cluster/cluster-key/rotation-records.ts';
+import { beginRotation, type Recipient, readRotation } from '../../cluster/cluster-key/rotation-records.ts';
 import type { KnownCard } from '../../cluster/engine/resources.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { readRegistry } from '../../cluster/registry/read.ts';
+import { hasCoreSecret } from '../../node/identity/core-secret.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { wireguardKeys } from '../../node/identity/keys.ts';
 
@@ -50,7 +52,7 @@ export async function afterRecovery(
       `Disabled accounts that were removed or disabled after this data was written: ${closed.join(', ')}; see node-agent user list.`,
     );
   }
-  if (!rotate) {
+  if (!rotate && !(await lacksNewSecret(etcd, deps))) {
     const { responses } = await etcd.txn({ compare: [], success: END_TOKENS });
     return [...said, tokensEnded(endedTokens(responses[0]))];
   }
@@ -64,6 +66,7 @@ export async function afterRecovery(
   const begun = await beginRotation(etcd, recipients, current, deps.random, deps.now, {
     reached: held?.reached?.number,
     instead: true,
+    core: hasCoreSecret(current) ? [identity.id] : undefined,
   });
   const { oldFingerprint, newFingerprint } = begun.rotation;
   return [
@@ -71,6 +74,17 @@ export async function afterRecovery(
     tokensEnded(begun.endedTokens),
     `The cluster key changes from ${oldFingerprint} to ${newFingerprint}: node-agent events -f. Nodes that are off now need this command when they return: node-agent recover --follow ${identity.id.slice(0, 8)}`,
   ];
+}
+
+/** A rotation is under way whose core secret only the lost nodes had: it could never end. */
+async function lacksNewSecret(
+  etcd: Pick<EtcdClient, 'range'>,
+  { keys, identity }: RecoveredDeps,
+): Promise<boolean> {
+  const { phase = 'done', newFingerprint = '' } = (await readRotation(etcd))?.rotation ?? {};
+  if (phase === 'done' || keys.now()?.secrets?.[newFingerprint] !== undefined) return false;
+  const { kvs } = await etcd.range(KEYS.sealedSecret(newFingerprint, ''), { prefix: true, keysOnly: true });
+  return kvs.length > 0 && kvs.every(({ key }) => key !== KEYS.sealedSecret(newFingerprint, identity.id));
 }
 
 /** All nodes registered in the data, and all that joined after it was written. */

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { count } from '../../base/plural.ts';
-import { recipientsOf } from '../../cluster/cluster-key/recipients.ts';
+import { keepersIn, recipientsOf } from '../../cluster/cluster-key/recipients.ts';
 import { beginRotation } from '../../cluster/cluster-key/rotation-records.ts';
 import { doneSchema } from '../../cluster/engine/done.ts';
 import { readRegistry } from '../../cluster/registry/read.ts';
+import { hasCoreSecret } from '../../node/identity/core-secret.ts';
 import { defineOperation, emptyRequest } from '../../runtime/contract/operation.ts';
 import { notNow } from '../../runtime/contract/preconditions.ts';
 import type { CoreContext } from './context.ts';
@@ -29,6 +30,7 @@ export const rotateKey = defineOperation({
     if (recipients.length === 0) throw notNow('no node has registered in the cluster yet');
     const { rotation, endedTokens } = await beginRotation(etcd, recipients, key, randomBytes, now(), {
       reached: get('clusterKey')?.reached?.number,
+      core: hasCoreSecret(key) ? keepersIn(get('consensus')) : undefined,
     });
     return {
       done: `the cluster key changes from ${rotation.oldFingerprint} to ${rotation.newFingerprint} on ${count(recipients.length, 'node')}`,

@@ -4,6 +4,7 @@ import { evict, readmit } from '../../cluster/admission/admission.ts';
 import { addJoin, removeJoin } from '../../cluster/admission/joins.ts';
 import { doneSchema } from '../../cluster/engine/done.ts';
 import { findMember, findNode } from '../../cluster/registry/find-node.ts';
+import { readRegistry } from '../../cluster/registry/read.ts';
 import {
   defineOperation,
   emptyRequest,
@@ -11,7 +12,14 @@ import {
   type Member,
   nodeRequest,
 } from '../../runtime/contract/operation.ts';
-import { admitMachine, beginLockOut, closeAdmission, closingOf, sealForEvicted } from './admission.ts';
+import {
+  admitMachine,
+  beginLockOut,
+  closeAdmission,
+  closingOf,
+  sealForEvicted,
+  showAdmission,
+} from './admission.ts';
 import type { CoreContext } from './context.ts';
 import { requestReset } from './reset.ts';
 
@@ -89,7 +97,7 @@ export const evictNode = defineOperation({
     const { id, name } = findMember(context.members(), node);
     if (id !== context.self()) await context.retireNode(name);
     const meshKey = context.get('cards')?.find(({ card }) => card.id === id)?.card.meshKey;
-    const closing = replaceKey ? closingOf(context, context.get('registry')?.admission) : [];
+    const closing = replaceKey ? closingOf(context, (await readRegistry(context.etcd)).admission) : [];
     const done = await evict(
       context,
       id,
@@ -139,6 +147,7 @@ export const MEMBERSHIP_OPERATIONS = [
   drainSelf,
   evictNode,
   readmitNode,
+  showAdmission,
   closeAdmission,
   admitMachine,
   resetNode,

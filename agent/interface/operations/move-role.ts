@@ -5,6 +5,7 @@ import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { registryOf } from '../../cluster/registry/reduce.ts';
 import type { Holder, Move } from '../../cluster/registry/registry.ts';
 import type { Member } from '../../runtime/contract/operation.ts';
+import { noRolesOn } from '../../runtime/contract/placement.ts';
 import { isLater } from '../../runtime/roles/plan.ts';
 
 interface MoveDeps {
@@ -29,12 +30,14 @@ const LOOK_MS = 250;
 export async function moveRole(
   { etcd, clock, roles }: MoveDeps,
   role: string,
-  { id: node, name, status }: Member,
+  { id: node, name, status, core }: Member,
 ): Promise<Done> {
   if (!roles.includes(role)) throw unknown(role, roles);
   const before = await holderOf(etcd, role);
   if (before?.id === node) return { done: `${name} already holds the role ${role}` };
   if (status !== 'alive') throw absent(role, name, status);
+  // A worker could not write its answer.
+  if (core === false) throw refused(role, name, noRolesOn(name));
   const key = KEYS.move(role);
   await refuseAnother(etcd, key, role);
   const { id: lease } = await etcd.grantLease(LEASE_SECONDS);

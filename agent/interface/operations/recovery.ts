@@ -4,11 +4,20 @@ import { AgentError, isExpected } from '../../base/errors.ts';
 import { count } from '../../base/plural.ts';
 import type { AfterRecovery } from '../../cluster/consensus/recover.ts';
 import { snapshotFile } from '../../cluster/consensus/snapshots.ts';
-import { describeSurvey, refuseWhereItLives } from '../../cluster/consensus/survey.ts';
+import { describeSurvey, refuseBesideCoreNodes, refuseWhereItLives } from '../../cluster/consensus/survey.ts';
 import { type Done, doneSchema } from '../../cluster/engine/done.ts';
 import type { Consensus } from '../../cluster/engine/resources.ts';
 import { isPassing, outlast } from '../../cluster/etcd/retry.ts';
 import { findNode } from '../../cluster/registry/find-node.ts';
+import {
+  type ClusterKey,
+  caKeysOf,
+  coreKeysOf,
+  isRelayed,
+  keyInForce,
+  rootOf,
+} from '../../node/identity/key-uses.ts';
+import { fingerprint } from '../../node/identity/keys.ts';
 import { defineOperation, emptyRequest, LONG_MS, nodeReference } from '../../runtime/contract/operation.ts';
 import { afterRecovery } from './after-recovery.ts';
 import type { CoreContext } from './context.ts';
@@ -78,9 +87,13 @@ export const recoverCluster = defineOperation({
       await consensus.trustDisk();
       return { done: 'etcd starts with the data on this disk', note: describeSurvey(survey).join('\n') };
     }
+    refuseBesideCoreNodes(survey);
+    const standIn = standInFor(context.keys.now());
+    const after = repairs(context, request.mode === 'from-snapshot' || standIn !== undefined, standIn);
+    const caKeys = standIn && caKeysOf(standIn);
     const { done, notes } = await (request.mode === 'from-snapshot'
-      ? consensus.recoverFromSnapshot(request.snapshot, repairs(context, true))
-      : consensus.forceNewCluster(repairs(context, false)));
+      ? consensus.recoverFromSnapshot(request.snapshot, after, caKeys)
+      : consensus.forceNewCluster(after, caKeys));
     return { done, note: [...describeSurvey(survey), ...notes].join('\n') };
   },
 });
@@ -98,9 +111,22 @@ async function follow({ get, consensus }: CoreContext, node: string): Promise<Do
   };
 }
 
-function repairs({ get, paths, keys, now }: CoreContext, rotate: boolean): AfterRecovery {
+/** With all core nodes their secret is lost: a random one serves etcd here until the key is replaced. */
+function standInFor(held: ClusterKey | undefined): ClusterKey | undefined {
+  // The recovery of a rotation goes on with the key in force.
+  if (held === undefined || (!isRelayed(held) && rootOf(held, keyInForce(held)) !== undefined))
+    return undefined;
+  const secrets = coreKeysOf(held).map((key) => [fingerprint(key), randomBytes(32).toString('base64')]);
+  return { ...held, secrets: { ...Object.fromEntries(secrets), ...held.secrets } };
+}
+
+function repairs(
+  { get, paths, keys, now }: CoreContext,
+  rotate: boolean,
+  standIn?: ClusterKey,
+): AfterRecovery {
   const facts = get('facts');
-  return (etcd) => {
+  return async (etcd) => {
     if (!facts?.identity || facts.identity instanceof AgentError) throw new Error('no identity');
     const about = {
       state: paths.state,
@@ -111,7 +137,9 @@ function repairs({ get, paths, keys, now }: CoreContext, rotate: boolean): After
       now: now(),
       random: randomBytes,
     };
-    return afterRecovery(etcd, about, rotate);
+    const said = await afterRecovery(etcd, about, rotate);
+    if (standIn?.secrets !== undefined) await keys.holdSecrets(standIn.secrets);
+    return said;
   };
 }
 

@@ -1,4 +1,5 @@
-import { clusterSubkey } from './keys.ts';
+import { type CoreSecrets, hasCoreSecret } from './core-secret.ts';
+import { clusterSubkey, fingerprint } from './keys.ts';
 import type { RetiredKey } from './retired-keys.ts';
 
 /**
@@ -17,6 +18,8 @@ export interface ClusterKey {
   readonly previous?: readonly RetiredKey[];
   /** state/rotation.json: the latest rotation whose key this node was given. Never goes back. */
   readonly reached?: RotationMark | undefined;
+  /** state/core.json: on a core node of a closed cluster, the secrets behind `current` and `next`. */
+  readonly secrets?: CoreSecrets | undefined;
 }
 
 export interface NextKey {
@@ -73,10 +76,37 @@ export function certificateKeys({ current, next }: ClusterKey): {
   };
 }
 
-/** For etcd's certificates: the one that signs, then whoever else is trusted. Pure. */
+/** What the authorities of a key derive from: the key itself, or its core secret if this node has that. Pure. */
+export function rootOf({ secrets }: ClusterKey, key: Buffer): Buffer | undefined {
+  if (!hasCoreSecret(key)) return key;
+  const secret = secrets?.[fingerprint(key)];
+  return secret === undefined ? undefined : Buffer.from(secret, 'base64');
+}
+
+/** The keys that have a core secret, which only a closed cluster has. Pure. */
+export function coreKeysOf({ current, next }: ClusterKey): readonly Buffer[] {
+  return [current, ...(next === undefined ? [] : [next.key])].filter(hasCoreSecret);
+}
+
+/** Whether this node lacks a secret that etcd requires, and so reaches etcd through the relays of the voters. Pure. */
+export function isRelayed(key: ClusterKey): boolean {
+  return certificateKeys(key).trusted.some((one) => rootOf(key, one) === undefined);
+}
+
+/** For the certificates by which this node reaches etcd: the one that signs, then whoever else is trusted. Pure. */
 export function caKeysOf(key: ClusterKey): readonly Buffer[] {
+  if (isRelayed(key)) return relayKeysOf(key);
+  return signerFirst(key).map((one) => clusterSubkey(rootOf(key, one) ?? one, 'ca'));
+}
+
+/** The same between workers and relays: every member has these. Pure. */
+export function relayKeysOf(key: ClusterKey): readonly Buffer[] {
+  return signerFirst(key).map((one) => clusterSubkey(one, 'ca'));
+}
+
+function signerFirst(key: ClusterKey): readonly Buffer[] {
   const { leaf, trusted } = certificateKeys(key);
-  return [leaf, ...trusted.filter((one) => !one.equals(leaf))].map((one) => clusterSubkey(one, 'ca'));
+  return [leaf, ...trusted.filter((one) => !one.equals(leaf))];
 }
 
 function isAtLeast(phase: Phase, other: Phase): boolean {

@@ -3,7 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { RetryingClient } from '../../cluster/etcd/retrying-client.ts';
-import { needQuorum, needRegistry } from './preconditions.ts';
+import { needCoreNode, needQuorum, needRegistry } from './preconditions.ts';
 
 /** A request that the running agent serves on its socket. The server and the command line both use this declaration. */
 export interface Operation<
@@ -46,6 +46,8 @@ export interface Member {
   /** As gossip sees it. */
   readonly status: string;
   readonly evicted: boolean;
+  /** False for a worker of a closed cluster. */
+  readonly core?: boolean;
 }
 
 /** Engines stop in order, and databases can be large. */
@@ -62,13 +64,16 @@ export function defineOperation<Deps, Response extends z.ZodType, Request extend
   return operation;
 }
 
-/** Wait for what the operation needs, then run it. @throws AgentError `cluster.not-now`, and as its handler */
+/** Wait for what the operation needs, then run it. @throws AgentError `cluster.not-now`, `cluster.worker`, and as its handler */
 export async function perform<Deps extends OperationContext>(
   operation: Operation<Deps>,
   deps: Deps,
   request: unknown,
 ): Promise<unknown> {
-  if (operation.needs?.includes('quorum')) await needQuorum(deps);
+  if (operation.needs?.includes('quorum')) {
+    if (operation.method !== 'GET') needCoreNode(deps);
+    await needQuorum(deps);
+  }
   if (operation.needs?.includes('registry')) await needRegistry(deps);
   return operation.handle(deps, request);
 }

@@ -1,6 +1,7 @@
 import { AgentError, expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { KEYS } from '../../base/records/keys.ts';
+import { firstFew } from '../../base/terminal/table.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
 
@@ -47,6 +48,26 @@ export async function awaitRegistry({ get, quorumMs }: WaitDeps): Promise<void> 
 export async function needRegistry(deps: WaitDeps): Promise<void> {
   await awaitRegistry(deps);
   if (deps.get('registry') === undefined) throw notNow("this node has not read the cluster's registry yet");
+}
+
+/** @throws AgentError `cluster.worker` */
+export function needCoreNode({ get }: Pick<WaitDeps, 'get'>): void {
+  if (!get('consensus')?.isRelayed) return;
+  const alive = get('gossip')?.members.flatMap(({ id, status }) => (status === 'alive' ? [id] : [])) ?? [];
+  const core = (get('cards') ?? []).filter(
+    ({ card: { id } }) => get('core')?.includes(id) && alive.includes(id),
+  );
+  throw onWorker(core.map(({ card }) => card.name).sort());
+}
+
+/** @param core names of living core nodes */
+export function onWorker(core: readonly string[]): AgentError {
+  return new AgentError({
+    code: 'cluster.worker',
+    exit: 'notDone',
+    message: 'this node is a worker of a closed cluster, and may change only its own records',
+    fix: `run this on a core node${core.length === 0 ? '; node-agent status lists them' : `: ${firstFew(core)}`}`,
+  });
 }
 
 export function notNow(message: string): AgentError {

@@ -43,6 +43,12 @@ interface Common {
    * another cluster: it joins that one, and gives up its own, only if nothing is used.
    */
   isUsed?(paths: Paths): Promise<boolean>;
+  /** Ids of the nodes to which it has given secrets of the whole cluster: a closed cluster counts them as core nodes. */
+  coreNodes?(view: Pick<View, 'get'>): readonly string[];
+  /** Whether a worker may replace the workload's record in `registry.kept` by this JSON; never when absent. */
+  mayKeep?(view: Pick<View, 'get'>, worker: string, value: string): boolean;
+  /** Folders below `paths.state` with secrets of the whole cluster, besides the state of a role: workers erase them. */
+  readonly coreFolders?: readonly string[];
   /** What it listens on, and who may reach that. All else is closed to other machines, the cluster's own too. */
   ports?(settings: Settings): readonly Port[];
   /** Address ranges that it takes on this node; the node reports a LAN that overlaps one. */
@@ -204,7 +210,12 @@ export interface NodeContext {
 }
 
 /** Also called where the workload does not run, and before its first pass. */
-type Answer = (asker: string | undefined, body: unknown, paths: Paths) => Promise<unknown>;
+type Answer = (
+  asker: string | undefined,
+  body: unknown,
+  paths: Paths,
+  view: Pick<View, 'get'>,
+) => Promise<unknown>;
 
 /**
  * Change what all nodes know of a workload: `registry.kept`. At most 8 KiB as JSON.

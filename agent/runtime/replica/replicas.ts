@@ -7,6 +7,7 @@ import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
 import { hasRoom, needRoom } from '../contract/disk-space.ts';
+import { mayHoldSecrets } from '../contract/placement.ts';
 import type { Role, RoleContext, StateFolder } from '../contract/workload.ts';
 import { type Time, textOf, withDeadline } from '../roles/deadline.ts';
 import type { StateKeeper, StateKeepers } from '../roles/state-keeper.ts';
@@ -20,7 +21,7 @@ import { replicaConditions, replicaState } from './report.ts';
 import { type Begin, restore } from './restore.ts';
 import { roleFolder } from './role-folder.ts';
 import type { Store } from './store.ts';
-import { createStores, notesFolder } from './stores.ts';
+import { createStores, notesFolder, type Stores } from './stores.ts';
 
 interface ReplicasDeps {
   readonly paths: Paths;
@@ -35,12 +36,13 @@ const TIME: Time = { nowMs: clock.monotonicMs, pause: clock.pause };
 const FACTS_MS = 1_000;
 
 /** The states of roles on this node: of those that it holds, and copies of others. */
-export function createReplicas(deps: ReplicasDeps): StateKeepers {
+export function createReplicas(deps: ReplicasDeps): StateKeepers & Pick<Stores, 'erase'> {
   const { paths, channel, client, get } = deps;
-  const storeOf = createStores(paths, () => get('consensus')?.genesis);
+  const { storeOf, erase } = createStores(paths, () => get('consensus')?.genesis);
   serveCopies({ channel, get, client, storeOf });
   const keepers = new Map<string, StateKeeper>();
   return {
+    erase,
     keeperOf(role) {
       if (role.state === undefined) return undefined;
       const keeper = keepers.get(role.name) ?? createKeeper(deps, role, role.state, storeOf);
@@ -67,7 +69,9 @@ function createKeeper(
   const nameOf = (id: string) =>
     get('cards')?.find(({ card }) => card.id === id)?.card.name ?? id.slice(0, 8);
   const connect = (epoch: string) => (id: string) => connectTo(channel, get, id, role.name, epoch);
-  const eligible = () => eligibleFor(get, role, ownId());
+  // Workers get no copy, but one that they have from before is fetched.
+  const others = () => eligibleFor(get, role, ownId());
+  const eligible = () => others().filter((id) => mayHoldSecrets({ get }, id));
 
   let facts: Readonly<Record<string, string>> = {};
   /** A role that does not answer does not block its state: the previous facts are used. */
@@ -90,7 +94,7 @@ function createKeeper(
         ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal, isInUse },
         folder: roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) }),
         connect: connect(epoch),
-        others: eligible,
+        others,
       });
       begun = { begin, store, epoch };
       return begin.restored;

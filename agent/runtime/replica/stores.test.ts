@@ -17,7 +17,7 @@ async function moved(t: TestContext, to: { uuid: string; ancestors?: string[] })
   const { paths } = makeSandbox(t);
   for (const folder of [paths.state, notesFolder(paths)]) mkdirSync(folder, { recursive: true });
   let cluster = { uuid: 'first' };
-  const storeOf = createStores(paths, () => cluster);
+  const { storeOf } = createStores(paths, () => cluster);
   await write(await storeOf('queue'), '90');
   cluster = to;
   const store = await storeOf('queue');

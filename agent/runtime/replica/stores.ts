@@ -7,6 +7,18 @@ import { openStore, type Store } from './store.ts';
 
 type Cluster = Pick<Genesis, 'uuid' | 'ancestors'>;
 
+export interface Stores {
+  /** @throws AgentError `file.`, `disk.full` */
+  storeOf(role: string): Promise<Store>;
+  /** Remove this node's copy of a role's state. */
+  erase(role: string): Promise<void>;
+}
+
+/** Where the copies of the states lie, each in a folder with the name of its role. */
+export function storesFolder({ state }: Pick<Paths, 'state'>): string {
+  return path.join(state, 'replicas');
+}
+
 /** Where this node notes which roles it has held: see `Folder.lastHeld`. */
 export function notesFolder({ run }: Pick<Paths, 'run'>): string {
   return path.join(run, 'states');
@@ -15,14 +27,12 @@ export function notesFolder({ run }: Pick<Paths, 'run'>): string {
 /**
  * The stores of all roles on this node. They belong to one cluster and to those recovered from it: the epochs of two
  * clusters have no order. In any other cluster they begin empty, and the former ones stay in `replicas.old`.
- *
- * @returns the store of a role. It @throws AgentError `file.`, `disk.full`
  */
 export function createStores(
   paths: Pick<Paths, 'state' | 'run'>,
   clusterNow: () => Cluster | undefined,
-): (role: string) => Promise<Store> {
-  const folder = path.join(paths.state, 'replicas');
+): Stores {
+  const folder = storesFolder(paths);
   const ownerFile = `${folder}.cluster`;
   const open = new Map<string, Store>();
   const { exclusive } = createTurns();
@@ -43,7 +53,7 @@ export function createStores(
     await files.writeDurable(ownerFile, uuid, 0o600);
   };
 
-  return (role) =>
+  const storeOf = (role: string) =>
     exclusive(async () => {
       const cluster = clusterNow();
       if (cluster !== undefined) await claim(cluster);
@@ -51,4 +61,14 @@ export function createStores(
       open.set(role, store);
       return store;
     });
+
+  const erase = (role: string) =>
+    exclusive(async () => {
+      await open.get(role)?.close();
+      open.delete(role);
+      await files.remove(path.join(notesFolder(paths), role));
+      await folders.removeTree(path.join(folder, role));
+    });
+
+  return { storeOf, erase };
 }

@@ -15,7 +15,7 @@ export function askNodes(
   paths: Paths,
 ): RoleContext['ask'] {
   const own = new Map(workloads.flatMap(({ answers = {} }) => Object.entries(answers)));
-  for (const [kind, answer] of own) channel.handle(kind, ({ id }, body) => answer(id, body, paths));
+  for (const [kind, answer] of own) channel.handle(kind, ({ id }, body) => answer(id, body, paths, { get }));
   return async (kind, nodes, body = {}) => {
     const [cards, gossip] = [get('cards') ?? [], get('gossip')];
     const alive = new Set(gossip?.members.filter(({ status }) => status === 'alive').map(({ id }) => id));
@@ -29,8 +29,9 @@ export function askNodes(
       ),
     );
     const isAskedToo = nodes?.includes(ownCardOf({ get })?.id ?? '') ?? true;
-    return [isAskedToo ? await own.get(kind)?.(undefined, body, paths) : undefined, ...answers].filter(
-      (answer) => answer !== undefined,
-    );
+    return [
+      isAskedToo ? await own.get(kind)?.(undefined, body, paths, { get }) : undefined,
+      ...answers,
+    ].filter((answer) => answer !== undefined);
   };
 }

@@ -9,6 +9,7 @@ import { selfIn } from '../../cluster/engine/self.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
 import type { Holder, Move } from '../../cluster/registry/registry.ts';
 import { usualTimers } from '../../cluster/timers/resource.ts';
+import { noRolesOn } from '../contract/placement.ts';
 import type { Obstacle } from '../contract/workload.ts';
 
 /** What the roles need to know of the node and its cluster at one moment. */
@@ -21,6 +22,8 @@ export interface ClusterFacts {
   readonly range: string;
   /** Whether this node may hold any role. */
   readonly may: true | Obstacle;
+  /** Why a worker holds no role, although it runs the workloads of every node. */
+  readonly asWorker?: Obstacle | undefined;
   /** For a role that has not been looked at. */
   readonly why: Obstacle;
   readonly quorum: boolean;
@@ -73,6 +76,7 @@ export function clusterFactsOf(view: View, resigned: Obstacle | undefined): Clus
     slack: slackOf(timers),
     range: settings.mesh.range,
     may,
+    asWorker: asWorker(view, identity.id),
     why: may === true ? NOT_REACHABLE : may,
     quorum: consensus?.quorum ?? false,
     reachable: (consensus?.endpoints.length ?? 0) > 0,
@@ -117,6 +121,11 @@ function mayHold(view: View, me: string, consensus: Consensus | undefined): true
     return { reason: 'this node is leaving', endedBy: RESIGNED_ENDED_BY };
   }
   return true;
+}
+
+function asWorker(view: View, me: string): Obstacle | undefined {
+  const isWorker = view.get('consensus')?.isRelayed || view.get('core')?.includes(me) === false;
+  return isWorker ? noRolesOn(ownCardOf(view)?.name ?? me) : undefined;
 }
 
 function versionsOf(view: View): Card['versions'] {

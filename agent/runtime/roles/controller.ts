@@ -53,6 +53,18 @@ interface RolesController extends Controller {
 
 /** systemd ends the agent and its roles 20 s after it asked: see `image-layers/agent/`. */
 const CLOSE_MS = 15_000;
+const INPUTS: Controller['inputs'] = [
+  'facts',
+  'timers',
+  'consensus',
+  'registry',
+  'core',
+  'mesh',
+  'gossip',
+  'cards',
+  'ownCard',
+  'workloads',
+];
 const REPLICA_MS = 2_000;
 const REAL_TIME: Time = { nowMs: boottime.sinceBootMs, pause: clock.pause };
 
@@ -101,7 +113,7 @@ export function createRoles(deps: RolesDeps): RolesController {
 
   return {
     name: 'roles',
-    inputs: ['facts', 'timers', 'consensus', 'registry', 'mesh', 'gossip', 'cards', 'ownCard', 'workloads'],
+    inputs: INPUTS,
     outputs: ['roles'],
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;

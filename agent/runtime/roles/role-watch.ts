@@ -194,6 +194,7 @@ function apartOf(settings: ClusterFacts['workloads'][Role['name']]): readonly st
 /** @param isIdle whoever has the role keeps it while what it requires starts again */
 function mayRun(role: Role, clusterFacts: ClusterFacts, isIdle: boolean): true | Obstacle {
   if (clusterFacts.may !== true) return clusterFacts.may;
+  if (clusterFacts.asWorker !== undefined) return clusterFacts.asWorker;
   if (isIdle && role.requires !== undefined && !clusterFacts.running.includes(role.requires)) {
     const endedBy = `run node-agent status to see what ${role.requires} is waiting for`;
     return { reason: `it needs ${role.requires}, which is not running here yet`, endedBy };

@@ -29,7 +29,7 @@ export function currentCertificate(
   return certificate + key;
 }
 
-function isFresh(pem: string, now: Date): boolean {
+export function isFresh(pem: string, now: Date): boolean {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
     return validFromDate <= now && validToDate.getTime() - now.getTime() > RENEWED_DAYS * DAY_MS;

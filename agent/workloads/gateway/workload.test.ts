@@ -17,7 +17,9 @@ function contextOf(t: TestContext, expose: object, resources: object = {}): Node
     body: Buffer.from(JSON.stringify(card)).toString('base64'),
     ...{ signature: '', mac: '' },
   };
-  const known = new Map<string, unknown>(Object.entries({ ownCard, ...resources }));
+  const known = new Map<string, unknown>(
+    Object.entries({ ownCard, clusterKey: { current: Buffer.alloc(32, 7) }, ...resources }),
+  );
   return {
     lastLines: async () => [],
     isDraining: () => false,

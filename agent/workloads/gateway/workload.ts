@@ -1,16 +1,19 @@
 import * as path from 'node:path';
-import { ipVersion, withPort } from '../../../settings/ip-address.ts';
-import { exposedPorts, lanDomain } from '../../base/config/expose.ts';
+import { withPort } from '../../../settings/ip-address.ts';
+import { exposedPorts } from '../../base/config/expose.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock, files, programs, tcp } from '../../base/host.ts';
+import type { Subject } from '../../cluster/consensus/certificates/leaf.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import { digestOfConfig } from '../../cluster/engine/child-units.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
+import { fingerprint } from '../../node/identity/keys.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { SERVER, serversIn } from '../k3s/seats.ts';
-import { lanAuthority } from './authority.ts';
-import { currentCertificate, judgeOwn } from './certificate.ts';
+import { lanAddressesOf, lanAuthorityOf, SIGN, subjectOf } from './authority.ts';
+import { currentCertificate, isFresh, judgeOwn } from './certificate.ts';
 import { type Door, doorsOf, needsCertificate, renderConfig } from './config.ts';
+import { gatewayService } from './service.ts';
 
 const PROGRAM = '/usr/sbin/haproxy';
 const PEM_BYTES = 256 * 1024;
@@ -31,6 +34,7 @@ export function createGateway(): NodeWorkload {
     name: 'gateway',
     placement: 'every',
     program: PROGRAM,
+    service: gatewayService,
     ports: ({ expose }) =>
       exposedPorts(expose).map(({ name, port }) => ({
         port,
@@ -41,19 +45,18 @@ export function createGateway(): NodeWorkload {
     async units(context) {
       const doors = doorsHere(context);
       if (doors.length === 0) return nothingToDo(context);
-      const own = lanAddressesOf(context);
-      if (own.length === 0) {
+      const card = ownCardOf(context.view);
+      if (card === undefined || card.addresses.length === 0) {
         return {
           reason: 'this node has no LAN address',
           endedBy: 'connect this node to the LAN; check ip address',
         };
       }
-      const { address: shared } = context.settings.expose;
-      const addresses = shared === undefined || own.includes(shared) ? own : [...own, shared];
+      const subject = subjectOf(context.settings, card);
       const places = placesIn(context);
-      const certificate = needsCertificate(doors) ? await certificateFor(context, addresses) : '';
+      const certificate = needsCertificate(doors) ? await certificateFor(context, subject) : '';
       if (typeof certificate !== 'string') return certificate;
-      const config = renderConfig(doors, addresses, places.certificate);
+      const config = renderConfig(doors, subject.addresses, places.certificate);
       const digest = digestOfConfig(config, certificate);
       if (checked?.digest !== digest) {
         await files.needFolder(places.folder, 0o750);
@@ -66,7 +69,7 @@ export function createGateway(): NodeWorkload {
       return [{ name: 'node-gateway', argv: [PROGRAM, '-db', '-f', places.config], configDigest: digest }];
     },
     async ready(context) {
-      const [address] = lanAddressesOf(context);
+      const [address] = lanAddressesOf(ownCardOf(context.view) ?? { addresses: [] });
       const [door] = doorsHere(context);
       if (address === undefined || door === undefined) return true;
       if ((await tcp.refusal(address, door.port, CONNECT_MS)) === undefined) return true;
@@ -92,13 +95,6 @@ function placesIn({ paths }: Pick<NodeContext, 'paths'>) {
   };
 }
 
-/** IPv6 only where there is no IPv4: its addresses come and go, and each change restarts HAProxy. */
-function lanAddressesOf({ view }: Pick<NodeContext, 'view'>): readonly string[] {
-  const addresses = ownCardOf(view)?.addresses ?? [];
-  const four = addresses.filter((address) => ipVersion(address) === 4);
-  return (four.length > 0 ? four : addresses).toSorted();
-}
-
 function doorsHere({ settings, view, me }: NodeContext): Door[] {
   const k3s = view.get('workloads')?.find(({ name }) => name === SERVER);
   // k3s cannot start while somebody else has its port: this workload comes first, and returns when k3s has gone.
@@ -118,10 +114,7 @@ function nothingToDo({ settings }: NodeContext) {
 }
 
 /** Certificate and key in PEM, or why there is none. */
-async function certificateFor(
-  context: NodeContext,
-  addresses: readonly string[],
-): Promise<string | Obstacle> {
+async function certificateFor(context: NodeContext, subject: Subject): Promise<string | Obstacle> {
   const { settings, view } = context;
   const { certificate: own } = settings.expose;
   if (own !== undefined) {
@@ -130,18 +123,27 @@ async function certificateFor(
       ? read.pem
       : { reason: `cannot use the certificate ${own}: ${read.reason}`, endedBy: OWN_FIX };
   }
-  const key = context.clusterKey();
-  if (key === undefined) {
+  const [key, held] = [context.clusterKey(), view.get('clusterKey')];
+  if (key === undefined || held === undefined) {
     return {
       reason: 'this node has no cluster key yet',
       endedBy: 'run node-agent status to see how to provide the key',
     };
   }
-  const domain = lanDomain(settings);
-  const dnsNames = [domain, `${ownCardOf(view)?.name ?? 'node'}.${domain}`];
-  const subject = { commonName: domain, dnsNames, addresses };
-  const found = await files.readLimited(placesIn(context).certificate, PEM_BYTES);
-  return currentCertificate(found?.bytes.toString('latin1'), lanAuthority(key), subject, clock.wallClock());
+  const found = (await files.readLimited(placesIn(context).certificate, PEM_BYTES))?.bytes.toString('latin1');
+  const authority = lanAuthorityOf(held, key);
+  if (authority !== undefined) return currentCertificate(found, authority, subject, clock.wallClock());
+  // A worker cannot check what a core node has signed, so the file says what it was asked for.
+  const mark = `# ${digestOfConfig(fingerprint(key), JSON.stringify(subject))}\n`;
+  if (found?.startsWith(mark) && isFresh(found, clock.wallClock())) return found;
+  for (const voter of view.get('consensus')?.voters ?? []) {
+    const [pem] = await context.ask(SIGN, [voter], { fingerprint: fingerprint(key) });
+    if (typeof pem === 'string' && isFresh(pem, clock.wallClock())) return mark + pem;
+  }
+  return {
+    reason: 'no core node has signed a certificate for this worker yet',
+    endedBy: 'no action needed while a voter runs and the clocks agree',
+  };
 }
 
 const OWN_FIX = 'provide a PEM file with the certificate, its chain and its key, or unset expose.certificate';

@@ -4,7 +4,7 @@ import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import type { Registry } from '../../cluster/registry/registry.ts';
 import { createMemoryEtcd } from '../../testing/memory-etcd.ts';
-import { afterStep, type HomeRecord, stepOf } from './move.ts';
+import { afterStep, type HomeRecord, isOwnStep, stepOf } from './move.ts';
 import { moveHome } from './operations.ts';
 import { nodesIn, planHome } from './plan.ts';
 import { homeUnits } from './units.ts';
@@ -81,4 +81,18 @@ test('a move that cannot work is refused', async () => {
   await assert.rejects(order({ server: 'd'.repeat(43) }, B), /not in the cluster/);
   await assert.rejects(order(MOVING, C), /another move/);
   await assert.rejects(order({ move: 1 }, C), /newer agent/);
+});
+
+test('a worker may record the end of its own step of a move, and nothing else', () => {
+  const before = { chosen: A, ...MOVING };
+  const [done, failed] = ['done', 'failed disk full'].map((result) =>
+    JSON.parse(JSON.stringify(afterStep(before, '7', `7 ${result}\n`))),
+  );
+  assert.deepEqual(
+    [done, failed].map((after) => isOwnStep(before, B, after)),
+    [true, true],
+  );
+  assert.equal(isOwnStep(before, C, done), false);
+  assert.equal(isOwnStep(before, B, { ...done, server: C }), false);
+  assert.equal(isOwnStep({ chosen: A }, B, { chosen: B }), false);
 });

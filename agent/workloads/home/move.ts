@@ -1,4 +1,5 @@
 /** A move of the home directories to another node. Its record is in etcd, so it goes on after a restart of either node. */
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { nodeId, parseValue } from '../../base/records/records.ts';
 import type { Registry } from '../../cluster/registry/registry.ts';
@@ -55,6 +56,14 @@ export function afterStep(
   return step === undefined
     ? { ...lasting(rest), server: move.to, former: move.from }
     : { ...rest, move: { ...move, step } };
+}
+
+/** Whether this record follows from a step that the node has to take. Pure. */
+export function isOwnStep(before: HomeRecord, node: string, after: HomeRecord): boolean {
+  const outcome = after.failure === undefined ? 'done' : `failed ${after.failure}`;
+  return (
+    stepOf(before, node) !== undefined && isDeepStrictEqual(afterStep(before, '0', `0 ${outcome}\n`), after)
+  );
 }
 
 /** What no move changes. Pure. */

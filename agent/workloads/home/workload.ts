@@ -1,10 +1,11 @@
 import { MOUNT_HOME, sharesHomes, VOLUME } from '../../base/config/home.ts';
 import { children, clock, tcp } from '../../base/host.ts';
+import { parseValue } from '../../base/records/records.ts';
 import { homeChoice } from '../../cluster/accounts/homes.ts';
 import type { FoundCondition } from '../../cluster/engine/controller.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { backupHint, diskConditions } from './disk.ts';
-import { afterStep, lasting, recordIn, STEP_WORDS, stepOf } from './move.ts';
+import { afterStep, homeRecord, isOwnStep, lasting, recordIn, STEP_WORDS, stepOf } from './move.ts';
 import { note } from './note.ts';
 import { homeService } from './operations.ts';
 import { type HomePlan, nodesIn, planHome, serverOf } from './plan.ts';
@@ -37,6 +38,10 @@ export const home: NodeWorkload = {
   service: homeService,
   program: MOUNT_HOME,
   isUsed: async (paths) => (await note({ paths }, 'used')) !== undefined,
+  mayKeep({ get }, worker, value) {
+    const [before, after] = [recordIn(get('registry')).record, parseValue(homeRecord, value)];
+    return before !== undefined && after !== undefined && isOwnStep(before, worker, after);
+  },
   ports: ({ workloads }) =>
     workloads.home.mount.source !== ''
       ? []

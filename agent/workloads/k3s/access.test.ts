@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -7,8 +7,9 @@ import { DEFAULT_SETTINGS } from '../../base/config/settings.ts';
 import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { IDS } from '../../testing/snapshot.ts';
-import { createAccess, forHost, kubeconfigText } from './access.ts';
+import { ACCESS, createAccess, forHost, HUB_ACCESS, kubeconfigText, USER_ACCESS } from './access.ts';
 import { placesIn } from './membership.ts';
+import { apiAnswers } from './server.ts';
 
 const CA = '-----BEGIN CERTIFICATE-----\nMA==\n-----END CERTIFICATE-----\n';
 
@@ -47,4 +48,22 @@ test('a node that is no server gets a token, and a new one before it ends', asyn
   assert.equal(statSync(places.kubeconfig).mode & 0o777, 0o640);
   rmSync(places.kubeconfig);
   assert.equal(await tokenAt(32), 't3');
+});
+
+test('in a closed cluster only core nodes get tokens, and a worker removes the one it had', async (t) => {
+  const answers = apiAnswers(
+    () => ({ grant: async () => ({ token: 't' }) }),
+    () => IDS[0],
+  );
+  const view = { get: (name) => ({ core: [IDS[0], IDS[1]], consensus: { isRelayed: true } })[name] };
+  for (const kind of [ACCESS, HUB_ACCESS, USER_ACCESS]) {
+    const said = [undefined, IDS[1], IDS[2]].map((id) =>
+      answers[kind](id, { name: 'ada', id: 20000 }, {}, view),
+    );
+    assert.deepEqual(await Promise.all(said), [{ token: 't' }, { token: 't' }, {}]);
+  }
+  const kubeconfig = path.join(makeSandbox(t).folder, 'k3s.yaml');
+  writeFileSync(kubeconfig, 'token: t');
+  await createAccess()({ view }, { kubeconfig });
+  assert.equal(existsSync(kubeconfig), false);
 });

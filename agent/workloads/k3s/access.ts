@@ -36,6 +36,7 @@ export function createAccess(nowMs = clock.monotonicMs, kind = ACCESS) {
     context: Pick<NodeContext, 'ask' | 'view' | 'settings'>,
     { kubeconfig }: Pick<Places, 'kubeconfig'>,
   ): Promise<void> => {
+    if (context.view.get('consensus')?.isRelayed) return files.remove(kubeconfig);
     // It goes with the pods when this node has to stop them.
     if (nowMs() < renewMs && (await files.look(kubeconfig)) !== undefined) return;
     const access = await askServers(context, kind, accessSchema);
@@ -106,6 +107,6 @@ function noAccess(): AgentError {
     code: 'k3s.no-access',
     exit: 'notRunning',
     message: 'this node cannot access Kubernetes',
-    fix: 'run node-agent status to see what k3s-server or k3s-agent is waiting for',
+    fix: 'in a closed cluster, run this on a core node; else see what k3s waits for: node-agent status',
   });
 }

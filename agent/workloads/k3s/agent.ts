@@ -1,6 +1,7 @@
 import { expected } from '../../base/errors.ts';
 import { tcp } from '../../base/host.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import { hasCoreSecret } from '../../node/identity/core-secret.ts';
 import type { NodeWorkload } from '../../runtime/contract/workload.ts';
 import { createAccess } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
@@ -56,7 +57,13 @@ export function createK3sAgent(): NodeWorkload {
       const may = mayStart(context, 'agent');
       if (may !== true) return may;
       const name = ownCardOf(view)?.name ?? '';
-      return [k3sUnit('agent', placesIn(paths), markOf(own), [name, address])];
+      const unit = k3sUnit('agent', placesIn(paths), markOf(own), [name, address]);
+      // A former server keeps its database only in an open cluster: see the script `start`.
+      const key = view.get('clusterKey')?.current;
+      if (key === undefined || !hasCoreSecret(key)) return [unit];
+      return [
+        { ...unit, environment: { CLUSTEROS_CLOSED: 'yes' }, configDigest: `${unit.configDigest},closed` },
+      ];
     },
   };
 }

@@ -5,6 +5,7 @@ import { doneSchema } from '../../cluster/engine/done.ts';
 import { createKeep } from '../../cluster/registry/keep.ts';
 import { snapshotList, snapshotPath } from '../../interface/operations/recovery.ts';
 import { defineOperation, emptyRequest, LONG_MS } from '../../runtime/contract/operation.ts';
+import { needCoreNode } from '../../runtime/contract/preconditions.ts';
 import type { Service, ServiceContext, ServiceHooks } from '../../runtime/contract/service.ts';
 import { userAccess } from './access.ts';
 import { followImages } from './images/follow.ts';
@@ -62,9 +63,10 @@ export const userKubeconfig = defineOperation({
   request: z.strictObject({ user: z.string().max(80) }),
   response: z.object({ kubeconfig: z.string() }),
   needs: ['registry'],
-  handle: async ({ ask, get }: K3sContext, { user }) => ({
-    kubeconfig: await userAccess({ ask, view: { get } }, user),
-  }),
+  async handle({ ask, get }: K3sContext, { user }) {
+    needCoreNode({ get });
+    return { kubeconfig: await userAccess({ ask, view: { get } }, user) };
+  },
 });
 
 export const k3sService: Service<K3s> = {

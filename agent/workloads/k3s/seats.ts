@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { unmet } from '../../base/config/labels.ts';
 import { nodeId, parseValue } from '../../base/records/records.ts';
+import { barredIn } from '../../cluster/consensus/barred.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
 
@@ -55,8 +56,9 @@ export function serversIn(view: Pick<View, 'get'>): readonly string[] {
 export function candidatesIn({ get }: Pick<View, 'get'>): readonly string[] {
   const { where = '' } = get('facts')?.settings.settings?.workloads[SERVER] ?? {};
   if (where === '') return get('consensus')?.voters ?? [];
+  const barred = barredIn({ get });
   return [...nodeLabels(get('registry'))]
-    .filter(([, labels]) => unmet(where, labels) === undefined)
+    .filter(([id, labels]) => unmet(where, labels) === undefined && !barred.has(id))
     .map(([id]) => id);
 }
 

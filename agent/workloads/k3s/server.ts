@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
+import { mayHoldSecrets } from '../../runtime/contract/placement.ts';
 import type { NodeContext, NodeWorkload, Obstacle } from '../../runtime/contract/workload.ts';
 import { ACCESS, HUB_ACCESS, personSchema, USER_ACCESS } from './access.ts';
 import { K3S, k3sUnit, PORTS } from './config.ts';
@@ -19,7 +20,7 @@ import {
   readMembership,
 } from './membership.ts';
 import { runsPods } from './runs-pods.ts';
-import { candidatesIn, isServerReady, SERVER, type Seats, seatsIn } from './seats.ts';
+import { candidatesIn, isServerReady, SERVER, type Seats, seatsIn, serversIn } from './seats.ts';
 import { whyWaiting } from './waiting.ts';
 
 /** The first server may take minutes to unpack and to begin. If it never answers, another node begins. */
@@ -64,6 +65,9 @@ export function createK3sServer(kubeIn = createKube, nowMs = clock.monotonicMs):
     placement: 'every',
     program: K3S,
     ...pods,
+    coreNodes: serversIn,
+    // Snapshots, and the tokens of the servers.
+    coreFolders: ['k3s'],
     prepare(context, signal) {
       readyMs = Number.NEGATIVE_INFINITY;
       return pods.prepare(context, signal);
@@ -146,7 +150,7 @@ function createBeginning(): (context: NodeContext, revision: string) => Promise<
   const proposals = new Map<string, Membership & { readonly seat: string }>();
   return async ({ view, me, keep, paths }, revision) => {
     const consensus = view.get('consensus');
-    if (!candidatesIn(view).includes(me) || !consensus?.quorum) return BEGINS;
+    if (!candidatesIn(view).includes(me) || !consensus?.quorum || consensus.isRelayed) return BEGINS;
     const proposal = proposals.getOrInsertComputed(`${consensus.genesis?.uuid} ${revision}`, () => ({
       cluster: random(8),
       seat: random(8),
@@ -162,10 +166,11 @@ function createBeginning(): (context: NodeContext, revision: string) => Promise<
 }
 
 /** What other nodes ask of the API here. An empty answer has them ask another server. */
-function apiAnswers(kubeNow: () => Kube | undefined, self: () => string): NodeWorkload['answers'] {
+export function apiAnswers(kubeNow: () => Kube | undefined, self: () => string): NodeWorkload['answers'] {
   const answer =
-    (work: (kube: Kube, asker: string, body: unknown) => Promise<unknown>) =>
-    async (asker = self(), body?: unknown) => {
+    (work: (kube: Kube, asker: string, body: unknown) => Promise<unknown>, only?: 'core') =>
+    async (asker = self(), body?: unknown, _paths?: unknown, view?: NodeContext['view']) => {
+      if (only === 'core' && !(view && mayHoldSecrets(view, asker))) return {};
       const kube = kubeNow();
       return (kube && (await work(kube, asker, body).catch((error) => expected(error, 'k3s.')))) ?? {};
     };
@@ -174,9 +179,9 @@ function apiAnswers(kubeNow: () => Kube | undefined, self: () => string): NodeWo
     answer((kube, id) => answerLeaving(kube, id, kind)),
   ]);
   return {
-    [ACCESS]: answer((kube) => kube.grant(ADMIN_GRANT)),
-    [HUB_ACCESS]: answer((kube) => kube.grant(HUB_GRANT)),
-    [USER_ACCESS]: answer((kube, _, body) => kube.grant(userGrant(personSchema.parse(body)))),
+    [ACCESS]: answer((kube) => kube.grant(ADMIN_GRANT), 'core'),
+    [HUB_ACCESS]: answer((kube) => kube.grant(HUB_GRANT), 'core'),
+    [USER_ACCESS]: answer((kube, _, body) => kube.grant(userGrant(personSchema.parse(body))), 'core'),
     ...Object.fromEntries(moves),
   };
 }

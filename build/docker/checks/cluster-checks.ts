@@ -80,7 +80,13 @@ export async function join(site: Site): Promise<Outcome> {
     const forget = async (guest: RunningNode) => {
       if (!hasLeft) await leave(guest);
       // Else members would list it for a day as one that left, and SLURM as one that is down.
-      const [{ container }] = site.nodes as [RunningNode];
+      const agents = await askAll(site.engine, site.nodes);
+      // The workers of a closed cluster evict nobody.
+      const voter = site.nodes.find(({ name }) => {
+        const agent = agents.get(name);
+        return typeof agent !== 'string' && agent?.consensus?.place === 'voter';
+      });
+      const { container } = voter ?? (site.nodes[0] as RunningNode);
       const evict = ['node-agent', 'evict', guest.name, '--yes'];
       const { stderr } = await asked(site, container, ...evict, '--keep-key');
       // An older agent lacks the option, and always keeps the key.

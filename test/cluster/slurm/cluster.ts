@@ -28,6 +28,8 @@ interface SlurmCluster {
 interface SlurmOptions {
   /** Of the target docker; that of other tests unless given. */
   readonly built?: Pick<TestImage, 'image'>;
+  /** Three unless given. */
+  readonly nodes?: number;
   /** Lines of slurm.conf. */
   readonly extra?: readonly string[];
   /** Pinned unless given; see `withCluster`. */
@@ -38,13 +40,13 @@ interface SlurmOptions {
 export async function slurmCluster(
   name: string,
   subnet: string,
-  { built, extra = [], timers = USUAL }: SlurmOptions = {},
+  { built, nodes = NODES, extra = [], timers = USUAL }: SlurmOptions = {},
 ): Promise<SlurmCluster> {
   const settings = {
-    consensus: { expect: NODES, timers },
+    consensus: { expect: nodes, timers },
     ...(extra.length === 0 ? {} : { workloads: { 'slurm-controller': { extra } } }),
   };
-  const made = await containers({ name, subnet, settings, machines: NODES, built });
+  const made = await containers({ name, subnet, settings, machines: nodes, built });
   const { cluster, end } = made;
   try {
     await preparePeople(cluster.machines);
@@ -129,10 +131,10 @@ export async function containers({
 
 export async function allIdle({ machines }: DockerCluster): Promise<void> {
   await eventually(
-    `${NODES} nodes wait for jobs`,
+    `${machines.length} nodes wait for jobs`,
     async () => {
       const shown = await machines[0]?.must(['sinfo', '--noheader', '--format=%D %T']);
-      if (shown?.trim() !== `${NODES} idle`) throw new Error(shown);
+      if (shown?.trim() !== `${machines.length} idle`) throw new Error(shown);
       return true;
     },
     { deadlineMs: LIMIT_MS, everyMs: 1_000 },

@@ -10,10 +10,10 @@ import type { StatusDocument } from '../../../agent/interface/api/view.ts';
 import { formCluster, newKey } from '../../cluster/forming.ts';
 import { holderOf, roleIn } from '../../cluster/leadership.ts';
 import type { Machine } from '../../cluster/machines.ts';
+import { FOLDER, withState } from '../../cluster/role-state.ts';
 import { withCluster } from '../../cluster/with-cluster.ts';
 import { depth } from '../../depth.ts';
 
-const FOLDER = 'page/state';
 const MOVE = { timeoutMs: 150_000 };
 
 test("the next holder has the last one's data, after a power cut or a move", async (t) => {
@@ -100,10 +100,4 @@ function isKept(copies: number, generation: number) {
       replica.lagSeconds === 0
     );
   };
-}
-
-function withState(source: string): string {
-  const edited = source.replace('name:"page",placement:"holder",', `$&state:{folder:"${FOLDER}"},`);
-  assert.notEqual(edited, source, 'the role page is written in another way');
-  return edited;
 }

@@ -26,6 +26,7 @@ export interface Node {
   hasData: boolean;
   left: boolean;
   version: string;
+  isBarred?: boolean;
 }
 
 export function createEnsemble(size: number, random: Random, graceMs = 60_000): Ensemble {
@@ -96,6 +97,7 @@ export function createEnsemble(size: number, random: Random, graceMs = 60_000): 
               sinceMs: seen?.sinceMs ?? ensemble.nowMs,
               flapped: ensemble.nowMs - (seen?.failedMs ?? Number.NEGATIVE_INFINITY) < 300_000,
               version: other.version,
+              isBarred: other.isBarred ?? false,
             };
           }),
         leaving: ensemble.leaving,
