@@ -118,7 +118,14 @@ function coerce(setting: string, text: string): unknown {
   if (setting === 'users') return listIn(text);
   if (/^consensus\.bootstrap$|\.enabled$/.test(setting)) return BOOLEANS[text.toLowerCase()] ?? text;
   if (/(port|expect|grace|lease)$/.test(setting) && /^\d{1,9}$/.test(text)) return Number(text);
-  return text;
+  const readings = [text, /^\d{1,9}$/.test(text) ? Number(text) : text, BOOLEANS[text.toLowerCase()] ?? text];
+  return readings.find((value) => accepts(setting, value)) ?? text;
+}
+
+function accepts(setting: string, value: unknown): boolean {
+  const alone = {};
+  put(alone, setting.split('.'), value);
+  return checkSettings(alone).every(({ path }) => path.join('.') !== setting);
 }
 
 /** As JSON; the schema refuses other text. */

@@ -117,3 +117,19 @@ test('a port to open is a TCP or UDP port, or a range with a start and an end', 
     assert.equal(problems(bad), 2, bad);
   }
 });
+
+test('a variable becomes a number or a switch wherever its setting is one', () => {
+  const { raw, problems } = readEnvironment({
+    CLUSTEROS_EXPOSE_PAGE: '8443',
+    CLUSTEROS_SHUTDOWN_WAIT: '0',
+    CLUSTEROS_WORKLOADS_JUPYTERHUB_ADMINISTRATORS: '1',
+    CLUSTEROS_NAME: '17',
+  });
+  assert.deepEqual(problems, []);
+  assert.deepEqual(raw, {
+    expose: { page: 8443 },
+    shutdown: { wait: 0 },
+    workloads: { jupyterhub: { administrators: true } },
+    name: '17',
+  });
+});
