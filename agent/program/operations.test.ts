@@ -295,11 +295,13 @@ test('a node is found by name or id prefix, and an unknown name is refused with 
 
 test('a name that two nodes share selects the active one; readmit selects the evicted one', async (t) => {
   const old = FOUR[3].id;
-  const members = () => [member(old, 'n2', { status: 'left', evicted: true }), ...MEMBERS];
-  const { post, etcd } = station(t, {}, [], { members });
-  await post('evict', { node: 'n2' });
-  await post('readmit', { node: 'n2' });
-  assert.deepEqual(etcd.keys(), [KEYS.evicted(IDS[1])]);
+  for (const status of ['left', 'absent']) {
+    const members = () => [member(old, 'n2', { status, evicted: true }), ...MEMBERS];
+    const { post, etcd } = station(t, {}, [], { members });
+    await post('evict', { node: 'n2' });
+    await post('readmit', { node: 'n2' });
+    assert.deepEqual(etcd.keys(), [KEYS.evicted(IDS[1])]);
+  }
 });
 
 test('an evicted node that all others have forgotten is listed, and readmitted by name', async (t) => {

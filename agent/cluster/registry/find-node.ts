@@ -31,15 +31,17 @@ export function findNode<T extends Named>(nodes: readonly T[], text: string): T 
 }
 
 /**
- * The member that an operator means. One that has left is meant only where nobody else bears the name: a machine
- * that was reset bears it again. Pure.
+ * The member that an operator means. One that has left or was evicted is meant only where nobody else bears the name: a
+ * machine that was reset bears it again. Pure.
  *
  * @throws as {@link findNode}
  */
-export function findMember<T extends Named & { readonly status: string }>(
+export function findMember<T extends Named & { readonly status: string; readonly evicted?: boolean }>(
   members: readonly T[],
   text: string,
 ): T {
-  const [present, ...others] = members.filter(({ name, status }) => name === text && status !== 'left');
+  const [present, ...others] = members.filter(
+    ({ name, status, evicted }) => name === text && status !== 'left' && !evicted,
+  );
   return present !== undefined && others.length === 0 ? present : findNode(members, text);
 }

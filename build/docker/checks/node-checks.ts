@@ -144,8 +144,9 @@ async function identity(site: Site, node: RunningNode): Promise<Outcome> {
 async function discovery(site: Site, node: RunningNode): Promise<Outcome> {
   const members = statusOf(site, node.name)?.members ?? [];
   const reasons = othersOf(site, node).flatMap(({ name }) => {
-    const status = members.find((member) => member.name === name)?.status ?? 'unknown';
-    return status === 'alive' ? [] : [`${name} is ${status}`];
+    // An evicted node may have had the same name.
+    const states = members.flatMap((member) => (member.name === name ? [member.status] : []));
+    return states.includes('alive') ? [] : [`${name} is ${states[0] ?? 'unknown'}`];
   });
   return failedFor(reasons, inside(site, node, 'node-agent members'));
 }
