@@ -181,7 +181,9 @@ function answerPeers(deps: KeyChangeDeps): void {
   });
   channel.handle(REKEY, async ({ id, replacedKey, address }, body) => {
     const [name, registry] = [application.safeParse(body).data?.applicant, deps.get('registry')];
-    if (name !== undefined && registry?.admission?.closed) {
+    // A machine that has just got the key still remembers that it was refused, and asks once more.
+    const hasKey = replacedKey === fingerprint(keys.now()?.current ?? Buffer.alloc(0));
+    if (name !== undefined && registry?.admission?.closed && !hasKey) {
       const key = async () => ((await isRotating()) ? undefined : keys.now()?.current);
       const applicant = { id, name, address };
       const enter = isWorker() ? () => callCore(channel, deps, LIST_APPLICANT, applicant) : undefined;

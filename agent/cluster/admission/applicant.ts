@@ -104,6 +104,6 @@ function waitsFor(id: string): FoundCondition {
     code: 'admission.waiting',
     state: 'waiting',
     summary: 'waiting for admission: the cluster is closed to new machines',
-    endedBy: `run on a member: sudo node-agent admit ${codeOf(id)}`,
+    endedBy: `run on a core node: sudo node-agent admit ${codeOf(id)}`,
   };
 }

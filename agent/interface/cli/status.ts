@@ -68,7 +68,7 @@ export function renderStatus(it: StatusDocument, now: Date): string {
     roleLines(it, now),
     (it.workloads ?? []).flatMap((workload) => workloadLines(workload, now)),
     section(
-      'waiting for admission: run node-agent admit with the code on its console',
+      'waiting for admission: run node-agent admit on a core node, with the code on its console',
       (it.admission?.waiting ?? []).map(({ name, address }) => printable(`  ${name} at ${address}`)),
     ),
     section('refused peers', refusalLines(it, now)),

@@ -47,7 +47,7 @@ export const closeAdmission = defineOperation({
       return { done: 'the cluster is closed already', note: notes[0] };
     await context.etcd.txn({ compare: [], success: closingOf(context, admission) });
     await beginLockOut(context);
-    return { done: 'the cluster is closed', note: [CLOSED, ...notes].join('\n') };
+    return { done: 'the cluster is closing', note: [CLOSED, ...notes].join('\n') };
   },
 });
 

@@ -63,7 +63,10 @@ export async function label(
       Object.keys(after).length === 0
         ? `${name} has the labels of its settings`
         : `${name} overrides the labels of its settings: ${wordsFor(after)}`,
-    note: 'Roles that may no longer run there move to another node; node-agent status shows where.',
+    note:
+      'core' in changes
+        ? 'In a closed cluster, core=yes gives it the secrets, and core=no takes them once another node can replace it. Other values have no effect. See the line core of node-agent status.'
+        : 'Roles that may no longer run there move to another node; node-agent status shows where.',
   };
 }
 

@@ -65,7 +65,7 @@ export function onWorker(core: readonly string[]): AgentError {
   return new AgentError({
     code: 'cluster.worker',
     exit: 'notDone',
-    message: 'this node is a worker of a closed cluster, and may change only its own records',
+    message: 'this node is a worker, and only core nodes change accounts or the cluster',
     fix: `run this on a core node${core.length === 0 ? '; node-agent status lists them' : `: ${firstFew(core)}`}`,
   });
 }

@@ -63,6 +63,8 @@ function workerAt(view: Pick<View, 'get'>, address: string, workloads: readonly 
   if (peer === undefined || view.get('registry')?.evicted.includes(peer.id)) throw new Error('not a member');
   return {
     ...peer,
+    // The mesh calls it otherwise while a former identity has the name.
+    name: view.get('cards')?.find(({ card }) => card.id === peer.id)?.card.name ?? peer.name,
     isAlive: (node) =>
       view.get('gossip')?.members.some(({ id, status }) => id === node && status === 'alive') ?? true,
     mayKeep: (name, value, revision) =>

@@ -60,7 +60,7 @@ async function showsPage(client, door) {
 }
 
 test('a closed cluster keeps its secrets on core nodes, and heals itself', {
-  skip: depth('core nodes: closing, promotion, demotion, a new key, recovery on a worker', 8),
+  skip: depth('core nodes: closing, promotion, demotion, a new key, recovery on a worker', 9),
 }, async (t) => {
   const seed = { key: newKey(), nodeYaml };
   await withCluster(t, { hosts: 4, seed, edit: withState }, async (cluster) => {
@@ -126,6 +126,21 @@ test('a closed cluster keeps its secrets on core nodes, and heals itself', {
         /^[^$]*"hasPassword":true/,
       );
       assert.match((await ask(7372, 'deleterange')).stdout, /permission denied/);
+    });
+
+    await step(t, 'a wiped worker is admitted by its code, and gets its name back', async () => {
+      await worker.powerCut();
+      await worker.wipe();
+      await worker.setSeed({ ...seed, nodeYaml: `${nodeYaml}discovery: { join: [${voters[0].address}] }\n` });
+      await worker.powerOn();
+      const codeIn = ({ conditions }) =>
+        conditions
+          .find(({ code }) => code === 'admission.waiting')
+          ?.endedBy.split(' ')
+          .at(-1);
+      await agent(voters[0], 'admit', codeIn(await worker.until('it waits', codeIn, SOON.deadlineMs)));
+      await settled(all);
+      await isWorker(worker);
     });
 
     await step(t, 'a worker replaces a dead voter, which erases its secrets on its return', async () => {
