@@ -16,7 +16,7 @@ const ROOMS = [
   ),
   ...wing('base', 'own-record.ts systemd.ts terminal'),
   // One node: who it is, what its seed says, how it is installed.
-  ...wing('node', 'identity seed status installer'),
+  ...wing('node', 'identity seed status release slots installer'),
   // One cluster of many nodes.
   ...wing('cluster', 'engine time etcd genesis gossip timers registry discovery events admission'),
   ...wing('cluster', 'cluster-key consensus mesh accounts'),

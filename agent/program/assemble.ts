@@ -174,9 +174,10 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const keep = createKeep(client);
   const quorumMs = () => quorumMsOf(pace());
   const context: ServiceContext = {
-    ...{ paths, log, ask, quorumMs, get: store.get, channel: discovery.channel },
+    ...{ paths, log, ask, units, quorumMs, get: store.get, channel: discovery.channel },
     etcd: createRetryingClient(client, quorumMs),
     members: () => snapshot.view().members,
+    drain: () => every.drain(stop),
   };
   const services = startServices(context);
   const self = () => {
@@ -188,7 +189,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     selfArgv: processes.selfArgv(),
     paths,
     log,
-    ...{ workloads: nodeWorkloads, ask, keep },
+    ...{ workloads: nodeWorkloads, ask, keep, holdsBack: services.holdsBack },
   });
   keyChanges = createKeyChanges({
     state: paths.state,
@@ -229,6 +230,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     store,
     events,
     refusals: discovery.refusals.list,
+    notes: services.notes,
     found: () => engine?.conditions() ?? [],
     halted,
   });
@@ -270,7 +272,6 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     ...{ ...context, ...services, consensus, keys, departure, joinsChanged, again, self },
     roles: ROLES.map(({ name }) => name),
     now: clock.wallClock,
-    drain: () => every.drain(stop),
     forceLeave: gossip.evict,
     confirmations: createConfirmations({ channel: discovery.channel, get: store.get, here: accounts }),
     mayChangeOwn: createChangeLimit(clock.monotonicMs),

@@ -9,7 +9,7 @@ import { ROLE_OPERATIONS } from '../interface/operations/roles.ts';
 import { TOKEN_OPERATIONS } from '../interface/operations/tokens.ts';
 import type { Operation } from '../runtime/contract/operation.ts';
 import type { ServiceContext, ServiceHooks } from '../runtime/contract/service.ts';
-import { WORKLOADS } from '../workloads/workloads.ts';
+import { SERVICES } from '../workloads/workloads.ts';
 
 export const CORE_OPERATIONS: readonly Operation<CoreContext>[] = [
   ...MEMBERSHIP_OPERATIONS,
@@ -20,8 +20,6 @@ export const CORE_OPERATIONS: readonly Operation<CoreContext>[] = [
   rotateKey,
   ...RECOVERY_OPERATIONS,
 ];
-
-const SERVICES = WORKLOADS.flatMap(({ service }) => service ?? []);
 
 /** Every operation of the agent, for the manual and for tests. */
 export const OPERATIONS: readonly Operation<never>[] = [
@@ -37,6 +35,8 @@ export function startServices(context: ServiceContext): Required<ServiceHooks> &
       service.operations.map((operation) => routeOf(operation, { ...context, ...own })),
     ),
     controllers: started.flatMap(({ own }) => own.controllers ?? []),
+    notes: () => started.flatMap(({ own }) => own.notes?.() ?? []),
+    holdsBack: () => started.some(({ own }) => own.holdsBack?.()),
     async retireNode(name) {
       for (const { own } of started) await own.retireNode?.(name);
     },

@@ -11,6 +11,7 @@ import { renderMetrics } from '../interface/metrics/render.ts';
 import { scrapeTargets, type TargetGroup } from '../interface/metrics/targets.ts';
 import { fingerprint } from '../node/identity/keys.ts';
 import { conditionsOf, type FoundCondition, stateOf } from '../node/status/status.ts';
+import type { StatusNote } from '../runtime/contract/service.ts';
 import { NODE_WORKLOADS } from '../workloads/workloads.ts';
 import { RESOURCES } from './observe.ts';
 
@@ -29,6 +30,7 @@ interface SnapshotsDeps {
   readonly store: Store<Resources>;
   readonly events: Pick<Events, 'recent' | 'count'>;
   readonly refusals: () => readonly Refusal[];
+  readonly notes?: () => readonly StatusNote[];
   /** What the controllers found. */
   readonly found: () => readonly FoundCondition[];
   /** Why this node does not participate in its cluster, if so. */
@@ -56,7 +58,7 @@ export function createSnapshots(deps: SnapshotsDeps): Snapshots {
   const view = () => {
     const key = store.get('clusterKey')?.current;
     const own = { events: events.recent(EVENTS_SHOWN), keyFingerprint: key && fingerprint(key) };
-    return viewOf({ ...observed(), ...own }, clock.monotonicMs(), clock.wallClock());
+    return viewOf({ ...observed(), ...own, notes: deps.notes?.() }, clock.monotonicMs(), clock.wallClock());
   };
   const state = () => {
     const facts = store.get('facts');

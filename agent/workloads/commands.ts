@@ -1,4 +1,5 @@
 import type { CommandSet } from '../interface/cli/command-row.ts';
+import { BACKUP_COMMANDS } from './backup/commands.ts';
 import { GATEWAY_COMMANDS } from './gateway/commands.ts';
 import { HOME_COMMANDS } from './home/commands.ts';
 import { JUPYTERHUB_COMMANDS } from './jupyterhub/commands.ts';
@@ -14,4 +15,5 @@ export const WORKLOAD_COMMANDS: readonly CommandSet[] = [
   GATEWAY_COMMANDS,
   PAGE_COMMANDS,
   JUPYTERHUB_COMMANDS,
+  BACKUP_COMMANDS,
 ];

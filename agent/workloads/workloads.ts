@@ -1,4 +1,6 @@
+import type { Service } from '../runtime/contract/service.ts';
 import type { NodeWorkload, Role, Workload } from '../runtime/contract/workload.ts';
+import { backupService } from './backup/service.ts';
 import { createLanAddress } from './gateway/lan-address.ts';
 import { createGateway } from './gateway/workload.ts';
 import { home } from './home/workload.ts';
@@ -19,6 +21,12 @@ export const WORKLOADS: readonly Workload[] = [
   ...SLURM_WORKLOADS,
   createJupyterhub(),
   ...K3S_WORKLOADS,
+];
+
+/** What runs inside the agent: for a workload, or for the upkeep of the cluster. */
+export const SERVICES: readonly Service[] = [
+  ...WORKLOADS.flatMap(({ service }) => service ?? []),
+  backupService,
 ];
 
 /** Those with one holder. */

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { ipVersion } from '../../../settings/ip-address.ts';
 import { formatIPv4, isPrivate, parseNetwork, sizeOf } from '../../../settings/ipv4.ts';
 import { LOG_LEVELS } from '../log.ts';
+import { backupSchema } from './backup.ts';
 import { exposeConflicts, exposeSchema } from './expose.ts';
 import { labelsSchema } from './labels.ts';
 import { USUAL_MTU } from './mtu.ts';
@@ -192,6 +193,7 @@ export const settingsSchema = z
         error: 'expected an address with relay, such as cluster@example.org',
       })
       .prefault({}),
+    backup: backupSchema.prefault({}),
     metrics: z
       .strictObject({
         port: port.default(initialPort('metrics', 'port')).describe('Prometheus metrics, tcp in the mesh'),

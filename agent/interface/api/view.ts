@@ -11,6 +11,7 @@ import type { Event } from '../../cluster/events/event.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
 import type { RegisteredNode } from '../../cluster/registry/registry.ts';
 import type { Status } from '../../node/status/status.ts';
+import type { StatusNote } from '../../runtime/contract/service.ts';
 import { type RoleView, rolesOf, type WorkloadView, workloadsOf } from './work-view.ts';
 
 /** The cluster as this node sees it: what GET /v1/status says besides the node's own state. Holds no secret. */
@@ -66,6 +67,8 @@ export interface ClusterView {
   readonly roles: readonly RoleView[];
   /** What runs on every node, as it is on this one. */
   readonly workloads: readonly WorkloadView[];
+  /** Of the image, an upgrade and backups; absent without any. */
+  readonly notes?: readonly StatusNote[];
   /** Newest first. */
   readonly refusals: readonly Refusal[];
   /** Newest last. */
@@ -112,6 +115,7 @@ export type StatusDocument = Omit<Status, 'cluster'> &
 
 /** What the view is made from. Parts of the agent that do not run yet are absent. */
 export type ClusterSnapshot = Partial<Resources> & {
+  readonly notes?: readonly StatusNote[] | undefined;
   readonly refusals?: readonly Refusal[];
   readonly events?: readonly Event[];
   readonly keyFingerprint?: string | undefined;
@@ -188,6 +192,7 @@ export function viewOf(snapshot: ClusterSnapshot, nowMs: number, now: Date): Clu
     members,
     roles: rolesOf(snapshot, nameOf, isoOf),
     workloads: workloadsOf(snapshot, isoOf),
+    ...(snapshot.notes?.length ? { notes: snapshot.notes } : {}),
     refusals: snapshot.refusals ?? [],
     events: snapshot.events ?? [],
   };

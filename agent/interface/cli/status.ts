@@ -98,6 +98,7 @@ function headLines(it: StatusDocument, now: Date): string[] {
     ...(it.workloads?.length ? line('workloads', workloadWords(it.workloads)) : []),
     ...line('addresses', it.addresses.map((entry) => entry.address).join(', ') || 'none yet'),
     ...(it.adopted ? line('system', ADOPTED) : []),
+    ...(it.notes ?? []).flatMap(({ topic, text }) => line(topic, printable(text))),
     ...line('agent', `${it.version}, pid ${it.pid}, for ${ago(it.startedAt, now)}`),
   ];
 }

@@ -57,6 +57,9 @@ function metricsOf({ state, version, view, peers, events, refusals, process }: M
     ...timerMetrics(view),
     ...meshMetrics(view, peers),
     ...etcdMetrics(view),
+    ...(view?.notes ?? [])
+      .flatMap(({ gauges = [] }) => gauges)
+      .map(({ name, help, value }) => gauge(name, help, [{ value }])),
     // A gauge, not a counter: peers that have been forgotten no longer count.
     gauge('clusteros_refusals', 'Number of recent peer refusals.', number(refusals)),
     counter('clusteros_events_total', 'Events since the agent started.', events),

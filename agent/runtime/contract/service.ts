@@ -1,6 +1,7 @@
 import type { JobsAct } from '../../cluster/accounts/changes.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { Controller } from '../../cluster/engine/controller.ts';
+import type { Units } from '../../cluster/engine/units.ts';
 import type { Operation, OperationContext } from './operation.ts';
 
 /** The part of a workload that runs inside the agent of every node, also where its program is not installed. */
@@ -13,11 +14,27 @@ export interface Service<Own extends ServiceHooks = ServiceHooks> {
 export interface ServiceContext extends OperationContext {
   readonly channel: PeerChannel;
   readonly ask: Ask;
+  readonly units: Units;
+  /** See `NodeWorkload.drain`; it expires unless repeated. @returns what still runs on this node */
+  drain(): Promise<readonly string[]>;
+}
+
+/** What a service adds to the head of `status`, and to the metrics. */
+export interface StatusNote {
+  /** At most 9 letters: `backup`. */
+  readonly topic: string;
+  /** One line for people. */
+  readonly text: string;
+  readonly gauges?: readonly { readonly name: string; readonly help: string; readonly value: number }[];
 }
 
 /** What the core runs or calls, if a service has it. */
 export interface ServiceHooks {
   readonly controllers?: readonly Controller[];
+  /** Called for each status and scrape, so it reads nothing but memory. */
+  notes?(): readonly StatusNote[];
+  /** While true, this node takes no jobs, pods or roles. */
+  holdsBack?(): boolean;
   /** Before a node leaves or is evicted: end what still runs there. Never throws AgentError. */
   retireNode?(name: string): Promise<void>;
   /** Hold, release or cancel the waiting jobs of an account, which still exists. @returns how many */

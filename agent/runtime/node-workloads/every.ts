@@ -24,6 +24,8 @@ interface EveryDeps {
   readonly ask: NodeContext['ask'];
   readonly keep: NodeContext['keep'];
   readonly workloads: readonly NodeWorkload[];
+  /** See `ServiceHooks.holdsBack`. */
+  readonly holdsBack?: () => boolean;
   readonly nowMs?: () => number;
 }
 
@@ -56,7 +58,7 @@ export function createEvery(deps: EveryDeps): EveryController {
   let before = '';
   let lastView: View | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
-  const isDraining = () => nowMs() - drainedMs < DRAIN_MS;
+  const isDraining = () => nowMs() - drainedMs < DRAIN_MS || deps.holdsBack?.() === true;
   const contextNow = () => lastView && contextOf(deps, lastView, isDraining);
   // A pass and an order to stop everything must not meddle with the same units.
   const turns = createTurns();
