@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { settingsSchema } from '../../agent/base/config/settings.ts';
+import { parsePublicKey } from '../../agent/node/release/minisign.ts';
 import { K3S_RELEASE } from '../../image-layers/k3s/layer.ts';
 import { BASE_NAMES } from '../../image-layers/layer.ts';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
@@ -110,6 +111,22 @@ const k3s = z.strictObject({
     .describe('Expected SHA-256 of binary and images. Default: those of the default release.'),
 });
 
+const release = z.strictObject({
+  public_key: z
+    .string()
+    .refine(
+      (text) => typeof parsePublicKey(text) !== 'string',
+      'expected a minisign public key: the second line of its .pub file',
+    )
+    .optional()
+    .describe('Public release key. Nodes accept only upgrades and agents that it verifies.'),
+  secret_key_file: z
+    .string()
+    .regex(/^(?!RW[\w+/]{100})[^\n\0]+$/, 'expected the name of a file, not the key itself')
+    .default('release.key')
+    .describe('File of the secret release key, relative to this definition.'),
+});
+
 // The agent's own schema says what a node understands. What would be wrong in an image that every node boots,
 // such as one node's name or the order to begin a cluster, stays out; the cluster's name and its accounts have places of
 // their own.
@@ -128,6 +145,7 @@ const definition = {
     )
     .default('clusteros')
     .describe("Cluster name; also the prefix of every artifact's name."),
+  release: release.prefault({}).describe('The key that signs images, upgrades and agents.'),
   base: z
     .union([z.enum(BASE_NAMES), base])
     .prefault({})

@@ -1,5 +1,6 @@
 /** Verifies a folder of artifacts with nothing but the folder and, optionally, the signer's public key. */
 import * as path from 'node:path';
+import { signedNumber } from '../../agent/node/release/minisign.ts';
 import { digestOf } from '../cache/file-digest.ts';
 import { OperatorError } from '../errors.ts';
 import { files } from '../host.ts';
@@ -99,7 +100,7 @@ async function signatureFinding(
   if (text === undefined) return missing(SIGNATURE, 'signature', 'the folder is not signed');
   const check = checkSignature(Buffer.from(list ?? ''), text, key);
   if (!check.ok) return failed(SIGNATURE, 'signature', check.reason);
-  const time = signedTime(check.trusted);
+  const time = signedNumber(check.trusted, 'timestamp');
   const when = time === undefined ? 'without a timestamp' : `dated ${timeText(time)}`;
   if (newerThan !== undefined && (time === undefined || time <= newerThan)) {
     return failed(
@@ -109,12 +110,6 @@ async function signatureFinding(
     );
   }
   return ok(SIGNATURE, 'signature', `signed by ${keyName(key.id)}, ${when}`);
-}
-
-/** Seconds since 1970 in a trusted comment, as minisign and we write it. */
-function signedTime(trusted: string): number | undefined {
-  const [, seconds] = /(?:^|\t)timestamp:(\d{1,12})(?:\t|$)/.exec(trusted) ?? [];
-  return seconds === undefined ? undefined : Number(seconds);
 }
 
 function timeText(seconds: number): string {
