@@ -62,6 +62,7 @@ export async function artifactKey(
     licences: await licenceTexts(),
     components: agent.components,
     plan: { name, base, arch, target, files: own, links, units, removes, diskBytes, node: apt.node },
+    rootBytes: plan.rootBytes,
     // The sources of the node name them, also when no package comes from them.
     repositories: apt.repositories.length === 0 ? undefined : apt.repositories,
     target: TARGET_RECIPES[target].inputs?.(plan) ?? null,
@@ -125,6 +126,7 @@ export async function makeArtifact(plan: Plan, input: AssembleInput): Promise<Ar
       ownFiles: [...recipe.ownFiles(plan, ids), ...(await licenceFiles())],
       epoch,
       imageId,
+      build: buildOf(plan, input, recipe.ownFiles(plan, ids)),
     });
     await checkTree(plan, root);
     const assembly = recipe.assemble(file, {
@@ -190,6 +192,15 @@ export async function presentArtifact(
     if (error instanceof OperatorError && error.code === 'file.unreadable') return undefined;
     throw error;
   }
+}
+
+/** The same for a medium and for the upgrade bundle of its system: a node that runs it needs no upgrade. */
+function buildOf(plan: Plan, { packages, agent, largeFiles, notebooks }: Parts, own: readonly LayerFile[]): string {
+  return keyOf({
+    parts: [packages.key, agent.sha256, notebooks?.key ?? null],
+    files: [plan.files, own, largeFiles.map((each) => [each.path, each.mode, each.sha256])],
+    rest: [plan.links, plan.units, plan.removes, plan.apt.node, plan.apt.repositories],
+  }).slice(0, 12);
 }
 
 /** Where Debian keeps such texts. */

@@ -7,6 +7,7 @@ import { home } from './home/workload.ts';
 import { createJupyterhub } from './jupyterhub/workload.ts';
 import { K3S_WORKLOADS } from './k3s/k3s.ts';
 import { nodeMetrics } from './node-metrics/workload.ts';
+import { upgradeService } from './upgrade/service.ts';
 import { page } from './page/workload.ts';
 import { SLURM_WORKLOADS } from './slurm/slurm.ts';
 
@@ -27,6 +28,7 @@ export const WORKLOADS: readonly Workload[] = [
 export const SERVICES: readonly Service[] = [
   ...WORKLOADS.flatMap(({ service }) => service ?? []),
   backupService,
+  upgradeService,
 ];
 
 /** Those with one holder. */

@@ -12,6 +12,8 @@ import { type DiskImage, inOrder, wholeImage } from './segments.ts';
 import type { Tree } from './tree/node.ts';
 import { applyOverlay } from './tree/overlay.ts';
 
+export const IMAGE_RECORD = '/etc/clusteros/image.json';
+
 export interface RootTree {
   readonly tree: Tree;
   readonly packages: readonly InstalledPackage[];
@@ -38,6 +40,8 @@ interface RootTreeInput {
   readonly epoch: number;
   /** Identifies the packages of this image: nodes compare it before they share a role. */
   readonly imageId: string;
+  /** Identifies the whole system, on whichever medium. */
+  readonly build?: string;
 }
 
 /** @throws OperatorError `packages.insecure` */
@@ -89,9 +93,9 @@ function refuseInsecure({ layers }: Plan, installed: readonly InstalledPackage[]
 }
 
 /** Files that depend on where the packages come from. */
-function inputFiles({ plan, imageId }: RootTreeInput): LayerFile[] {
+function inputFiles({ plan, imageId, build, epoch }: RootTreeInput): LayerFile[] {
   return [
-    { path: '/etc/clusteros/image.json', mode: 0o644, text: `${JSON.stringify({ id: imageId })}\n` },
+    { path: IMAGE_RECORD, mode: 0o644, text: `${JSON.stringify({ id: imageId, build, epoch })}\n` },
     { path: '/etc/apt/sources.list.d/clusteros.sources', mode: 0o644, text: aptSourcesOfNode(plan) },
   ];
 }

@@ -1,4 +1,6 @@
 /** How each target is made of the root file system. A new target is one entry here, and its layers. */
+import { indexOf } from '../../agent/node/slots/bundle.ts';
+import { assembleUpgrade } from './upgrade/bundle.ts';
 import { sampleFiles } from '../../firstboot/sample.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import { LIVE_FILES } from '../../image-layers/live/layer.ts';
@@ -30,6 +32,15 @@ interface TargetRecipe {
   /** Write the artifact, whose file is not there yet. It need not be on the disk in the end. */
   readonly assemble: (file: string, options: AssembleOptions) => Promise<void>;
 }
+
+const BUNDLE: Omit<TargetRecipe, 'suffix'> = {
+  extension: 'bundle',
+  programs: [],
+  ownFiles: diskFiles,
+  besides: (file) => [indexOf(file)],
+  appends: true,
+  assemble: assembleUpgrade,
+};
 
 export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
   qcow2: {
@@ -67,4 +78,6 @@ export const TARGET_RECIPES: Readonly<Record<Target, TargetRecipe>> = {
     appends: true,
     assemble: assembleIso,
   },
+  upgrade: { ...BUNDLE, suffix: '-upgrade' },
+  'upgrade-qcow2': { ...BUNDLE, suffix: '-upgrade-qcow2' },
 };

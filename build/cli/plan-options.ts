@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { readHostFacts } from '../definition/host-facts.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { makePlans, type PlanFlags, warningsOf } from '../definition/make-plan.ts';
-import { type Plan, TARGETS } from '../definition/plan.ts';
+import { BUNDLE_TARGETS, type Plan, TARGETS } from '../definition/plan.ts';
 import type { Context } from './context.ts';
 
 /**
@@ -15,7 +15,7 @@ export function withPlanOptions(command: Command, targets = 'from the definition
     .addOption(
       new Option(
         '--target <targets>',
-        `targets to build: ${TARGETS.join(', ')}, all; comma-separated (default: ${targets})`,
+        `targets to build: ${TARGETS.join(', ')}, all (these four), ${Object.keys(BUNDLE_TARGETS).join(', ')}; comma-separated (default: ${targets})`,
       ).argParser((words: string, before: readonly string[] = []) => [...before, words]),
     )
     .option('--base <base>', 'the base system: debian-13, debian-12, ubuntu-24.04, ubuntu-26.04')

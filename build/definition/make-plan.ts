@@ -21,7 +21,7 @@ import type { HostFacts } from './host-facts.ts';
 import { k3sFiles, k3sVersionFile } from './k3s.ts';
 import { aptSourcesOf, componentsOf } from './mirrors.ts';
 import { nvidiaDriver } from './nvidia.ts';
-import { type Plan, TARGETS, type Target } from './plan.ts';
+import { BUNDLE_TARGETS, EVERY_TARGET, type Plan, type Target } from './plan.ts';
 import { humanSize, sizeInBytes } from './size.ts';
 import { withTestProfile } from './test-profiles.ts';
 
@@ -38,7 +38,7 @@ const NODE_SETTINGS_FILE = '/etc/clusteros/node.yaml';
 /**
  * A frozen plan for each target. Pure: a function of the definition, the host's facts and the flags.
  *
- * @returns at least one, in the order of {@link TARGETS}
+ * @returns at least one, in the order of {@link EVERY_TARGET}
  * @throws OperatorError `flag.invalid`, `environment.invalid`
  */
 export function makePlans(definition: Definition, host: HostFacts, flags: PlanFlags = {}): Plan[] {
@@ -53,7 +53,7 @@ export function makePlan(definition: Definition, host: HostFacts, flags: PlanFla
 
 function planFor(target: Target, definition: Definition, host: HostFacts, flags: PlanFlags): Plan {
   const base = withTestProfile(BASES[baseNameOf(definition, host, flags.base)], host.testProfile);
-  const layers = layersFor(target, definition.layers, base.name);
+  const layers = layersFor(isBundle(target) ? BUNDLE_TARGETS[target] : target, definition.layers, base.name);
   const nvidia = definition.layers.nvidia ? nvidiaDriver(definition, base) : undefined;
   const components = [
     ...componentsOf(base, layers),
@@ -114,10 +114,14 @@ function targetsOf(definition: Definition, flag: string | readonly string[] | un
   const wanted: readonly string[] =
     flag === undefined ? definition.targets : named.map((name) => name.trim());
   for (const name of wanted) {
-    const known = [...TARGETS, 'all'];
+    const known = [...EVERY_TARGET, 'all'];
     if (!known.includes(name)) throw wrongFlag('--target', name, known);
   }
-  return TARGETS.filter((target) => wanted.includes(target) || wanted.includes('all'));
+  return EVERY_TARGET.filter((target) => wanted.includes(target) || (wanted.includes('all') && !isBundle(target)));
+}
+
+function isBundle(target: Target): target is keyof typeof BUNDLE_TARGETS {
+  return target in BUNDLE_TARGETS;
 }
 
 function baseNameOf(definition: Definition, host: HostFacts, flag: string | undefined): BaseName {

@@ -4,6 +4,7 @@ import { ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
 import type { ObservationInputs } from '../genesis/observation.ts';
+import { plannedAbsences } from '../registry/planned-absence.ts';
 import { usualTimers } from '../timers/resource.ts';
 import { barredIn } from './barred.ts';
 import type { MemberInputs } from './member-inputs.ts';
@@ -25,6 +26,7 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
     caKeys: caKeysOf(key),
     isRelayed: isRelayed(key),
     barred: barredIn(view),
+    away: plannedAbsences(view.get('registry'), view.get('consensus')?.genesis?.uuid),
     mesh: view.get('mesh'),
     timers: view.get('timers') ?? usualTimers(settings),
     gossip: view.get('gossip'),

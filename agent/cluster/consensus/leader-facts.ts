@@ -21,6 +21,7 @@ export interface LeaderInputs {
   readonly mesh: Mesh;
   readonly nowMs: number;
   readonly graceMs: number;
+  readonly away?: ReadonlySet<string> | undefined;
   readonly barred?: ReadonlySet<string> | undefined;
 }
 
@@ -51,6 +52,7 @@ export function leadershipOf(
     ...{ self, cards, gossip, mesh, nowMs, members, status },
     uuid: genesis.uuid,
     barred: inputs.barred,
+    away: inputs.away,
     ownPeerUrl: peerUrlHere(inputs),
     graceMs: timers.graceSeconds * 1000,
   };
@@ -77,7 +79,7 @@ export function factsOf(
     memory: { health, failedMs, lastChangeMs, surplusSinceMs },
     facts: {
       ...{ nowMs, self, members, health, nodes, ...wishes },
-      ...{ clusterId: status.clusterId, lastChangeMs, graceMs, surplusSinceMs },
+      ...{ clusterId: status.clusterId, lastChangeMs, graceMs, surplusSinceMs, away: inputs.away },
     },
   };
 }

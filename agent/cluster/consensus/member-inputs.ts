@@ -9,6 +9,8 @@ export interface MemberInputs {
   readonly isRelayed?: boolean;
   /** Ids of the nodes that a closed cluster does not make voters. */
   readonly barred?: ReadonlySet<string>;
+  /** See `plannedAbsences`. */
+  readonly away?: ReadonlySet<string>;
   readonly mesh: Mesh | undefined;
   readonly timers: Timers;
   readonly gossip: Gossip | undefined;

@@ -1,5 +1,6 @@
 import { targetVoters } from '../etcd/target-voters.ts';
 import type { EtcdMember } from '../etcd/types.ts';
+import { PLANNED_ABSENCE_MS } from '../registry/planned-absence.ts';
 
 /**
  * Decides which nodes vote. Only the agent beside the Raft leader plans, one change at a time, and never one that
@@ -19,6 +20,8 @@ export interface MembershipFacts {
   readonly leaving: ReadonlySet<string>;
   readonly evicted: ReadonlySet<string>;
   readonly lost: ReadonlySet<string>;
+  /** Node ids that restart for an upgrade. */
+  readonly away?: ReadonlySet<string> | undefined;
   readonly clusterId: string;
   /** Monotonic ms of the last member that came or went, as far as we saw. */
   readonly lastChangeMs: number;
@@ -233,7 +236,7 @@ function candidates(facts: MembershipFacts): NodeFacts[] {
         (member) => member.name === node.id || member.peerUrls.includes(node.peerUrl),
       );
       const steady = facts.nowMs - node.sinceMs >= (node.flapped ? STEADY_AGAIN_MS : STEADY_MS);
-      const stays = reasonToGo(facts, node.id, true) === undefined;
+      const stays = reasonToGo(facts, node.id, true) === undefined && !facts.away?.has(node.id);
       return node.alive && !node.isBarred && !taken && steady && stays && seriesOf(node.version) === version;
     })
     .sort(byPreference);
@@ -256,7 +259,8 @@ function reasonToGo(facts: MembershipFacts, id: string, asCandidate = false): st
 function isDead(facts: MembershipFacts, member: EtcdMember): boolean {
   const node = nodeOf(member, facts.nodes);
   const health = facts.health.get(member.id);
-  const since = (ms: number) => facts.nowMs - ms >= facts.graceMs;
+  const graceMs = Math.max(facts.graceMs, facts.away?.has(member.name) ? PLANNED_ABSENCE_MS : 0);
+  const since = (ms: number) => facts.nowMs - ms >= graceMs;
   const silent = health !== undefined && !health.reachable && since(health.sinceMs);
   return silent && (node === undefined || (!node.alive && since(node.sinceMs)));
 }

@@ -54,7 +54,7 @@ export async function drainNode({ view }: NodeContext, signal: AbortSignal): Pro
 }
 
 /** All that is known without a controller. */
-async function jobsWithProcesses(): Promise<readonly string[]> {
+export async function jobsWithProcesses(): Promise<readonly string[]> {
   const jobs = (await commandLines()).flatMap(
     ({ parent }) => /^slurmstepd: \[(\d+)\./.exec(parent)?.[1] ?? [],
   );

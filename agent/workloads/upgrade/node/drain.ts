@@ -1,0 +1,41 @@
+/** Frees this node of jobs, pods and roles. */
+import { expected } from '../../../base/errors.ts';
+import { clock } from '../../../base/host.ts';
+import { moveRole } from '../../../interface/operations/move-role.ts';
+import type { ServiceContext } from '../../../runtime/contract/service.ts';
+import { CONTROLLER } from '../../slurm/node.ts';
+import type { Upgrade } from '../record.ts';
+import { SILENT_CONTROLLER, slurmObstacles } from './slurm.ts';
+
+const OFFERS = 3;
+
+/** @returns a function to call until it returns nothing that it waits for */
+export function createDrain(context: ServiceContext, me: string): (upgrade: Upgrade) => Promise<readonly string[]> {
+  const offered = new Set<string>();
+  return async (upgrade) => {
+    const hasSlurm = context.get('workloads')?.some(({ name, state }) => name === 'slurm-node' && state !== 'unwanted');
+    const holders = context.get('registry')?.holders ?? [];
+    // A draining node takes no role, and this may be the only one that can.
+    if (hasSlurm && !holders.some(({ role }) => role === CONTROLLER)) return [SILENT_CONTROLLER];
+    for (const { role, id, fence } of holders) {
+      const hold = `${upgrade.run} ${fence}`;
+      if (id !== me || offered.has(hold)) continue;
+      offered.add(hold);
+      await handOver(context, role, upgrade);
+    }
+    const running = await context.drain();
+    return running.length > 0 || !hasSlurm ? running : slurmObstacles(context);
+  };
+}
+
+/** A role that no node accepts stops in order with the shutdown. */
+async function handOver({ etcd, members }: ServiceContext, role: string, upgrade: Upgrade): Promise<void> {
+  const inTurn = [...upgrade.draining, ...upgrade.restarting];
+  const heirs = members()
+    .filter(({ id, status, core }) => status === 'alive' && core !== false && !inTurn.includes(id))
+    .sort((a, b) => Number(b.id === upgrade.proven) - Number(a.id === upgrade.proven));
+  for (const heir of heirs.slice(0, OFFERS)) {
+    const moved = moveRole({ etcd, clock, roles: [role] }, role, heir);
+    if (await moved.catch((error) => expected(error, 'role.', 'etcd.'))) return;
+  }
+}
