@@ -7,11 +7,11 @@ import { type BuildEvent, eventProgress } from '../events.ts';
 import { COMMAND, clock, SUDO_COMMAND } from '../host.ts';
 import { type BuiltImage, buildImages } from '../pipeline.ts';
 import type { Progress } from '../progress.ts';
-import { readSignKey } from '../trust/sign-key.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
 import { BUILD_STOP_MS } from './interrupt.ts';
 import { plansFor, withPlanOptions } from './plan-options.ts';
+import { SIGN_KEY_FLAG, signKeyOfBuild } from './sign-flag.ts';
 
 interface ImageFlags extends PlanFlags {
   readonly output: string;
@@ -25,7 +25,7 @@ export const registerImage: Register = (program, context) => {
     .description('build the image for one or more targets')
     .option('--output <folder>', 'the output folder', OUTPUT_FOLDER)
     .option('--engine <engine>', `how to install the packages: ${ENGINES.join(', ')}`, 'direct')
-    .option('--sign-key <file>', 'sign SHA256SUMS with this key (see: sign-key create)')
+    .option(...SIGN_KEY_FLAG)
     .option('--force', 'replace existing files that clusteros-build did not write')
     .addHelpText(
       'after',
@@ -50,8 +50,8 @@ async function image(context: Context, flags: ImageFlags): Promise<void> {
   context.stopWithin(BUILD_STOP_MS);
   const start = clock.monotonicMs();
   const engine = engineNamed(flags.engine);
-  const signKey = flags.signKey === undefined ? undefined : await readSignKey(path.resolve(flags.signKey));
   const plans = await plansFor(context, flags);
+  const signKey = await signKeyOfBuild(context, flags.signKey, plans);
   const [plan] = plans;
   if (plan === undefined) throw new Error('no plan');
   const targets = plans.map(({ target }) => target);
@@ -100,9 +100,15 @@ sha256   ${sha256}`,
   ].join('\n');
 }
 
+function rollOut(bundle: string): string {
+  return `${COMMAND} rollout upgrade ${bundle}       onto the running nodes`;
+}
+
 /** What one does with a fresh artifact. */
 const NEXT: Readonly<Partial<Record<string, (image: string) => string>>> = {
   qcow2: () => `${COMMAND} boot       start it in a virtual machine and get a shell`,
   docker: (image) => `${COMMAND} cluster up --image ${image}       five nodes under Docker`,
   usb: (image) => `${SUDO_COMMAND} flash DEVICE ${image}       onto a USB stick`,
+  upgrade: rollOut,
+  'upgrade-qcow2': rollOut,
 };

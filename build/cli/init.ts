@@ -5,20 +5,22 @@ import { seedFiles } from '../../firstboot/seed.ts';
 import { encodingOf } from '../../settings/text.ts';
 import { writeVolume } from '../assemble/seed/volume.ts';
 import { DEFINITION_NAME, loadDefinition } from '../definition/load.ts';
+import { SECRET_KEY_NAME } from '../definition/schema.ts';
 import { definitionTemplate } from '../definition/template.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName, MODELESS_FIX } from '../file-systems.ts';
 import { COMMAND, files, pasteable, places } from '../host.ts';
 import { assertMayFill, assertMayWrite, writeOutput } from '../may-write.ts';
 import type { Register } from './context.ts';
+import { releaseKeyBeside } from './init-release-key.ts';
 import { IGNORE_HEADING, keepOutOfGit } from './out-of-git.ts';
 import { SCHEMA_FILE } from './schema.ts';
 import { KEY_NAME, SEED_INTENT, seedInput } from './seed.ts';
 
 /** FAT, for it can be edited by hand. */
 const SEED_NAME = 'seed.img';
-/** What must never reach a repository: the key, and the seeds that carry it. */
-const IGNORED = [KEY_NAME, 'seed/', 'seed.iso', 'seed.img'] as const;
+/** What must never reach a repository: the keys, and the seeds that carry one. */
+const IGNORED = [KEY_NAME, SECRET_KEY_NAME, 'seed/', 'seed.iso', 'seed.img'] as const;
 
 interface InitResult {
   readonly folder: string;
@@ -32,7 +34,9 @@ export const registerInit: Register = (program, context) => {
   program
     .command('init')
     .argument('[dir]', 'the folder, created if missing', '.')
-    .description('create a commented definition, a cluster key, a seed, and a .gitignore for the secrets')
+    .description(
+      'create a commented definition, a cluster key, a release key, a seed, and a .gitignore for the secrets',
+    )
     .option('--force', 'replace an existing definition; a key is never replaced')
     .action(async (dir: string, { force }: { force?: boolean }) => {
       const result = await initialise(path.resolve(dir), force === true, context.signal);
@@ -41,6 +45,8 @@ export const registerInit: Register = (program, context) => {
       // A file that git tracks already, or that a later rule takes back in, is not ignored.
       const [key, seed] = [path.join(result.folder, KEY_NAME), path.join(result.folder, SEED_NAME)];
       await keepOutOfGit(key, 'the cluster key', context.note);
+      const secret = path.join(result.folder, SECRET_KEY_NAME);
+      if (await files.exists(secret)) await keepOutOfGit(secret, 'the release key', context.note);
       if (result.written.includes(seed)) await keepOutOfGit(seed, 'the seed', context.note);
       context.answer(result, () => resultAsText(result, dir));
     });
@@ -97,10 +103,14 @@ async function initialise(folder: string, force: boolean, signal?: AbortSignal):
       made.push(key);
       written.push(key);
     }
+    const pair = await releaseKeyBeside(definition);
+    made.push(...pair.made);
+    written.push(...pair.made);
+    kept.push(...pair.kept);
     const near = path.relative(folder, SCHEMA_FILE);
     // Editors read the path up to the first blank.
     const schemaPath = /\s/.test(near) ? pathToFileURL(SCHEMA_FILE).href : near;
-    const text = definitionTemplate(nameFrom(folder), schemaPath);
+    const text = definitionTemplate(nameFrom(folder), schemaPath, pair.release);
     await writeOutput(definition, text, { what: 'the definition', force });
     written.push(definition);
     if (!replaces) made.push(definition);
@@ -198,6 +208,7 @@ function resultAsText({ folder, written, kept }: InitResult, dir: string): strin
     ...kept.map((file) => `kept  ${short(file)}`),
     '',
     `Anyone with the cluster key (${KEY_NAME}) can join the cluster. Keep it safe, and never commit it.`,
+    `Nodes accept only upgrades that the release key (${SECRET_KEY_NAME}) has signed. Back it up too.`,
     'Next:',
     `  ${COMMAND} plan${where}`,
     `  ${COMMAND} image${where}`,

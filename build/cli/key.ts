@@ -1,6 +1,6 @@
 import * as path from 'node:path';
+import { keyLine, keyName } from '../../agent/node/release/minisign.ts';
 import { COMMAND, pasteable } from '../host.ts';
-import { keyName, publicKeyText } from '../trust/minisign.ts';
 import { createSignKey } from '../trust/sign-key.ts';
 import type { Register } from './context.ts';
 import { keepOutOfGit } from './out-of-git.ts';
@@ -27,7 +27,7 @@ Example:
       const made = await createSignKey(path.resolve(file));
       await keepOutOfGit(made.file, 'the signing key', context.note);
       const id = keyName(made.key.id);
-      const [, line = ''] = publicKeyText(made.key).split('\n');
+      const line = keyLine(made.key);
       context.answer({ file: made.file, public: made.public, id, publicKey: line }, () =>
         [
           `wrote ${made.file}: the secret key, with NO passphrase; keep it safe`,

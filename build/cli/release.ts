@@ -5,11 +5,11 @@ import type { PlanFlags } from '../definition/make-plan.ts';
 import { COMMAND, files } from '../host.ts';
 import { agentProgram, buildImages } from '../pipeline.ts';
 import { assertMayRelease, changesOf, publishRelease } from '../release.ts';
-import { readSignKey } from '../trust/sign-key.ts';
 import { OUTPUT_FOLDER } from './clean.ts';
 import type { Context, Register } from './context.ts';
 import { BUILD_STOP_MS } from './interrupt.ts';
 import { plansFor, withPlanOptions } from './plan-options.ts';
+import { SIGN_KEY_FLAG, signKeyOfBuild } from './sign-flag.ts';
 
 interface ReleaseFlags extends PlanFlags {
   readonly output: string;
@@ -25,7 +25,7 @@ export const registerRelease: Register = (program, context) => {
   withPlanOptions(program.command('release'), 'all')
     .description('build all targets and collect them in one release folder')
     .option('--output <folder>', 'the release folder; images are built next to it', RELEASE_FOLDER)
-    .option('--sign-key <file>', 'sign SHA256SUMS with this key (see: sign-key create)')
+    .option(...SIGN_KEY_FLAG)
     .addHelpText(
       'after',
       `
@@ -43,11 +43,11 @@ SHA256SUMS and its signature. It appears only when everything is complete and ve
 async function release(context: Context, flags: ReleaseFlags): Promise<void> {
   context.stopWithin(BUILD_STOP_MS);
   const { signal } = context;
-  const signKey = flags.signKey === undefined ? undefined : await readSignKey(path.resolve(flags.signKey));
   const folder = path.resolve(flags.output);
   await assertMayRelease(folder);
   const changes = changesOf(await files.readText(CHANGELOG), manifest.version);
   const plans = await plansFor(context, { ...flags, target: flags.target ?? 'all' });
+  const signKey = await signKeyOfBuild(context, flags.signKey, plans);
   const cache = await openCache();
   const names = await context.showSteps(async (progress) => {
     const built = await buildImages(plans, { cache, output: path.dirname(folder), signal, progress });

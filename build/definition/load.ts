@@ -1,4 +1,6 @@
 import * as path from 'node:path';
+import { parsePublicKey, publicKeyText } from '../../agent/node/release/minisign.ts';
+import { RELEASE_KEY_NAME } from '../../agent/node/release/trust.ts';
 import { checkDocument } from '../../settings/check.ts';
 import type { Mistake, PlacedMistake } from '../../settings/mistakes.ts';
 import { saidOfNetwork } from '../../settings/network-config.ts';
@@ -62,7 +64,7 @@ export async function loadDefinition(file?: string): Promise<Definition> {
     ...checked.settings,
     ...large.settings,
     repositories: apt.repositories,
-    files: sources.filter((source) => typeof source !== 'string'),
+    files: [...sources.filter((source) => typeof source !== 'string'), ...releaseKeyFiles(checked.settings)],
     environments: locks.environments,
     origin: found,
   };
@@ -88,6 +90,13 @@ export function checkDefinition(bytes: Uint8Array):
   });
   if (checked.mistakes !== undefined) return { mistakes: checked.mistakes };
   return { settings: checked.settings, placeOf: document.placeOf };
+}
+
+/** The public release key reaches images and adopted machines as one more file. */
+function releaseKeyFiles({ release }: Settings): DefinedFile[] {
+  const key = parsePublicKey(release.public_key ?? '');
+  if (typeof key === 'string') return [];
+  return [{ path: `/etc/clusteros/${RELEASE_KEY_NAME}`, mode: 0o644, text: publicKeyText(key) }];
 }
 
 function noSecret(file: string, secret: string): string {

@@ -111,6 +111,8 @@ const k3s = z.strictObject({
     .describe('Expected SHA-256 of binary and images. Default: those of the default release.'),
 });
 
+export const SECRET_KEY_NAME = 'release.key';
+
 const release = z.strictObject({
   public_key: z
     .string()
@@ -123,7 +125,7 @@ const release = z.strictObject({
   secret_key_file: z
     .string()
     .regex(/^(?!RW[\w+/]{100})[^\n\0]+$/, 'expected the name of a file, not the key itself')
-    .default('release.key')
+    .default(SECRET_KEY_NAME)
     .describe('File of the secret release key, relative to this definition.'),
 });
 

@@ -1,19 +1,23 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { DOCUMENT_VERSION } from '../../settings/check.ts';
-import { definitionSchema } from './schema.ts';
+import { definitionSchema, type Settings } from './schema.ts';
 
 /**
- * A definition to begin with: the name, and every other setting commented out with its meaning and default. Made
+ * A definition to begin with: name and release key, and every other setting commented out with its meaning and default. Made
  * from the schema, so that it always matches.
  *
  * @param schemaPath where editors find the JSON Schema, as written into the first line
  */
-export function definitionTemplate(name: string, schemaPath: string): string {
+export function definitionTemplate(name: string, schemaPath: string, release?: Settings['release']): string {
   const { properties = {} } = z.toJSONSchema(definitionSchema, { io: 'input' }) as JsonSchema;
+  const set: Readonly<Record<string, string | undefined>> = {
+    name: `name: ${name}`,
+    release: release && stringify({ release }).trimEnd(),
+  };
   const sections = Object.entries(properties).map(([key, schema]) =>
-    key === 'name'
-      ? [`# ${schema.description ?? ''}`, `name: ${name}`]
+    set[key] !== undefined
+      ? [`# ${schema.description ?? ''}`, set[key]]
       : section(key, schema).map((line) => `# ${line}`),
   );
   const head = [

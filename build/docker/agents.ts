@@ -96,7 +96,8 @@ export function statusOrReason(exitCode: number | undefined, stdout: string, std
   return words || `node-agent status failed with exit code ${exitCode}`;
 }
 
-function parsed(text: string): unknown {
+/** JSON, or undefined for anything else. */
+export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

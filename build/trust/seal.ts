@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as path from 'node:path';
 import { checksumsText } from '../assemble/manifest.ts';
-import { files } from '../host.ts';
+import { clock, files } from '../host.ts';
 import { MANIFEST, SIGNATURE, SUMS, type Sum } from './checksums.ts';
 import { type ManifestView, viewManifest } from './manifest-view.ts';
 import { type SignKey, signatureText } from './minisign.ts';
@@ -28,7 +28,7 @@ export async function sealFolder(
 
 /**
  * Whether a folder is as {@link sealFolder} leaves it. Without a key a signature may be there, and is not looked at.
- * The artifacts are not read.
+ * The artifacts are not read. An upgrade bundle that was signed earlier is not: its serial is due again.
  */
 export async function isSealed(folder: string, manifest: string, key: SignKey | undefined): Promise<boolean> {
   for (const { file, text } of sealOf(manifest, key).texts) {
@@ -43,7 +43,7 @@ interface Text {
   readonly text: string;
 }
 
-/** All that follows from a manifest and a key, in the order in which it is written: always the same. */
+/** All that follows from a manifest and a key, in the order in which it is written. */
 function sealOf(
   manifest: string,
   key: SignKey | undefined,
@@ -57,7 +57,7 @@ function sealOf(
   const own = { file: MANIFEST, text: manifest };
   const sums: Sum[] = [...view.artifacts, ...[...sboms, own].map(sumOf)];
   const list = checksumsText(sums);
-  const signature = key === undefined ? [] : [{ file: SIGNATURE, text: signatureOf(list, key, view.epoch) }];
+  const signature = key === undefined ? [] : [{ file: SIGNATURE, text: signatureOf(list, key, [view]) }];
   return {
     artifacts: view.artifacts.map(({ file }) => file),
     texts: [...sboms, { file: SUMS, text: list }, ...signature, own],
@@ -71,14 +71,30 @@ export async function signList(
   manifests: readonly ManifestView[],
 ): Promise<string[]> {
   const list = await files.readText(path.join(folder, SUMS));
-  const epoch = Math.max(...manifests.map((each) => each.epoch));
-  await files.writeAtomic(path.join(folder, SIGNATURE), signatureOf(list, key, epoch));
+  await files.writeAtomic(path.join(folder, SIGNATURE), signatureOf(list, key, manifests));
   return [SIGNATURE];
 }
 
-/** @param epoch the images' own time, not the clock's: a signature made again is the same */
-function signatureOf(list: string, key: SignKey, epoch: number): string {
-  return signatureText(Buffer.from(list), key, `timestamp:${epoch}\tfile:${SUMS}\thashed`);
+/** Whether running nodes take the artifacts of a target, and verify them. */
+export function isUpgrade(target: unknown): boolean {
+  return target === 'upgrade' || target === 'upgrade-qcow2';
+}
+
+/** The serial is the time of signing: to sign an old bundle again is the deliberate way back. */
+export function signatureWithSerial(list: string, key: SignKey, epoch?: number): string {
+  const serial = Math.floor(clock.wallClock().getTime() / 1000);
+  return signatureText(Buffer.from(list), key, `${commentAt(epoch ?? serial)}\tserial:${serial}`);
+}
+
+/** Dated with the images' own time, not the clock's: without a serial, a signature made again is the same. */
+function signatureOf(list: string, key: SignKey, manifests: readonly ManifestView[]): string {
+  const epoch = Math.max(...manifests.map((each) => each.epoch));
+  if (manifests.some(({ target }) => isUpgrade(target))) return signatureWithSerial(list, key, epoch);
+  return signatureText(Buffer.from(list), key, commentAt(epoch));
+}
+
+function commentAt(epoch: number): string {
+  return `timestamp:${epoch}\tfile:${SUMS}\thashed`;
 }
 
 function sumOf({ file, text }: Text): Sum {

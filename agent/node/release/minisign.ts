@@ -22,9 +22,13 @@ export function keyName(id: Buffer): string {
   return id.readBigUInt64LE().toString(16).toUpperCase();
 }
 
+/** The key alone, as `minisign -P` takes it. */
+export function keyLine({ id, key }: PublicKey): string {
+  return Buffer.concat([Buffer.from(PURE), id, key]).toString('base64');
+}
+
 export function publicKeyText(key: PublicKey): string {
-  const body = Buffer.concat([Buffer.from(PURE), key.id, key.key]);
-  return `untrusted comment: minisign public key ${keyName(key.id)}\n${body.toString('base64')}\n`;
+  return `untrusted comment: minisign public key ${keyName(key.id)}\n${keyLine(key)}\n`;
 }
 
 /** A public key file, or its one line of base64. @returns why not, as a string */

@@ -3,6 +3,7 @@
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { expected } from '../../../agent/base/errors.ts';
 import { digestOf } from '../../cache/file-digest.ts';
 import { type Cache, keyOf } from '../../cache.ts';
 import { freshIn } from '../../docker/agents.ts';
@@ -16,7 +17,8 @@ import type { RemoteResult, SentFile, Ssh } from '../ssh.ts';
 import { notANode } from '../status.ts';
 import { untilReady } from '../until-ready.ts';
 import { differenceOf, type Piece } from './difference.ts';
-import { comparing, replacing } from './scripts.ts';
+import { type Proof, warningIn } from './proof.ts';
+import { comparing, replacing, verifying } from './scripts.ts';
 import { createTrial, ON_TRIAL, type Trial } from './trial.ts';
 
 interface Patch {
@@ -29,6 +31,14 @@ export interface NewAgent {
   /** Made once for all nodes that list the same chunks. */
   readonly patchFor: (listed: string) => Promise<Patch>;
   readonly trial: Trial;
+  /** For the installed agent to verify. An adoption has none: it installs whole packages. */
+  readonly proof?: Proof;
+}
+
+export interface Updated {
+  readonly outcome: 'updated' | 'unchanged';
+  readonly sentBytes: number;
+  readonly warning?: string | undefined;
 }
 
 const COMPARE_LIMIT_MS = 120_000;
@@ -62,18 +72,28 @@ export function newAgent(
   };
 }
 
-/** A node that was ready is ready again when this returns. @throws OperatorError `agent.*`, `node.*`, `ssh.*`, `disk.full` */
+/** A node that was ready is ready again when this returns. @throws OperatorError `agent.*`, `release.*`, `node.*`, `ssh.*`, `disk.full` */
 export async function updateAgent(
   ssh: Ssh,
   machine: Machine,
-  { sha256, patchFor, trial }: NewAgent,
+  { sha256, patchFor, trial, proof }: NewAgent,
   report: (detail: Detail) => void,
-): Promise<{ readonly outcome: 'updated' | 'unchanged'; readonly sentBytes: number }> {
+): Promise<Updated> {
   return ssh.inOneLogin(machine, async ({ run, send }) => {
     const compared = await run(machine, comparing(sha256), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS });
     const said = sayingsIn(compared.stdout);
     if (said('digest') === '') throw notANode();
-    if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0 };
+    const verify = async (step: 'check' | 'record'): Promise<string | undefined> =>
+      proof &&
+      warningIn(
+        await run(machine, verifying(sha256, proof, step), { asRoot: true, timeoutMs: COMPARE_LIMIT_MS }),
+      );
+    // The node runs this agent, so an older signature of the same bytes is no fault.
+    const record = async (): Promise<string | undefined> =>
+      proof?.signature && verify('record').catch((error) => expected(error, 'release.older'));
+    if (said('digest') === sha256) return { outcome: 'unchanged', sentBytes: 0, warning: await record() };
+    // The digest is verified here; agent-replace.sh runs no file with another one.
+    const warning = await verify('check');
     const { pieces, file } = await patchFor(said('chunks'));
     const isReady = freshIn(said('status'))?.state === 'ready';
     await send(machine, file, report);
@@ -85,7 +105,9 @@ export async function updateAgent(
       // By a new login: the agent makes the firewall, and may have locked SSH out.
       if (isReady) await untilReady(ssh, machine, report);
     });
-    return { outcome: 'updated', sentBytes: file.bytes };
+    // Only now: after a failed trial the previous agent must still be accepted.
+    const unrecorded = await record();
+    return { outcome: 'updated', sentBytes: file.bytes, warning: warning ?? unrecorded };
   });
 }
 
