@@ -24,6 +24,7 @@ import { registerImage } from './image.ts';
 import { registerInit } from './init.ts';
 import { listenForStop } from './interrupt.ts';
 import { registerSignKey } from './key.ts';
+import { registerOutdated } from './outdated.ts';
 import { registerPlan } from './plan.ts';
 import { registerCompletion, registerManual } from './reference.ts';
 import { registerRelease } from './release.ts';
@@ -45,6 +46,7 @@ const COMMANDS: readonly Register[] = [
   registerBoot,
   registerCluster,
   registerRollout,
+  registerOutdated,
   registerSignKey,
   registerSign,
   registerVerify,

@@ -103,6 +103,6 @@ function report<T extends object>(context: Context, outcomes: readonly Outcome<T
 const COMMAND: ExitName = 'command';
 
 /** What all failures have in common, else that commands failed. */
-function exitOf([first, ...others]: readonly ExitName[]): ExitName {
+export function exitOf([first, ...others]: readonly ExitName[]): ExitName {
   return first !== undefined && others.every((exit) => exit === first) ? first : 'command';
 }

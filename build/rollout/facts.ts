@@ -116,7 +116,7 @@ export function factsIn(output: string, { nowSeconds, meshRange }: Around): Fact
 }
 
 /** os-release(5). */
-function releaseIn(text: string): Partial<Record<string, string>> {
+export function releaseIn(text: string): Partial<Record<string, string>> {
   return Object.fromEntries(
     [...text.matchAll(/^(\w+)="?(.*?)"?$/gm)].map(([, name = '', value = '']) => [name, value]),
   );

@@ -159,7 +159,7 @@ function stepOf(line: string): string | undefined {
   return /^update-initramfs: Generating/.test(line) ? 'building the initramfs' : undefined;
 }
 
-async function requireKeyring(plan: Plan): Promise<void> {
+export async function requireKeyring(plan: Plan): Promise<void> {
   if (await files.exists(plan.apt.keyring)) return;
   throw new OperatorError({
     code: 'base.keyring',
