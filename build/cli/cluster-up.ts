@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { bringUp, listNodes, recreate, waitUntilWhole } from '../docker/cluster.ts';
+import { bringUp, listNodes, recreate, unfinishedUpgrade, waitUntilWhole } from '../docker/cluster.ts';
 import { COMPOSE_NEEDED, composeText } from '../docker/compose.ts';
 import { findEngine } from '../docker/engine.ts';
 import { inspectNodes, keptWords, lacks } from '../docker/existing.ts';
@@ -81,6 +81,8 @@ async function up(context: Context, flags: UpFlags, hasCount: boolean): Promise<
   const start = clock.monotonicMs();
   const { definition } = context.globals();
   const engine = await findEngine(thisMachine.environment(), context.signal);
+  const unfinished = await unfinishedUpgrade(engine, flags.name);
+  if (unfinished !== undefined) throw unfinished;
   const output = path.resolve(OUTPUT_FOLDER);
   const image = await findImage(engine, { named: flags.image, output, say: context.note, definition });
   if (flags.k3s) await assertRunsPods(engine, image, definition);

@@ -1,6 +1,13 @@
 import type { Command } from 'commander';
 import { STOP_SECONDS } from '../../image-layers/roles/layer.ts';
-import { askAll, chooseNode, listNodes, noCluster, removeCluster } from '../docker/cluster.ts';
+import {
+  askAll,
+  chooseNode,
+  listNodes,
+  noCluster,
+  removeCluster,
+  unfinishedUpgrade,
+} from '../docker/cluster.ts';
 import { type Engine, findEngine } from '../docker/engine.ts';
 import { inspectNodes } from '../docker/existing.ts';
 import { seedFolderOf, stateFolderOf } from '../docker/state.ts';
@@ -9,6 +16,7 @@ import { namesIn } from '../rollout/choose.ts';
 import { named } from './cluster-name.ts';
 import { addClusterTest } from './cluster-test.ts';
 import { addClusterUp } from './cluster-up.ts';
+import { addClusterUpgrade } from './cluster-upgrade.ts';
 import { removalAsText, statusAsText } from './cluster-view.ts';
 import type { Context, Register } from './context.ts';
 
@@ -37,6 +45,7 @@ Examples:
 `,
     );
   addClusterUp(family, context);
+  addClusterUpgrade(family, context);
   addLooks(family, context);
   addClusterTest(family, context);
   addWays(family, context);
@@ -52,7 +61,9 @@ function addLooks(family: Command, context: Context): void {
     async ({ name }: NameFlag) => {
       const engine = await engineOf(context);
       const nodes = await listNodes(engine, name);
-      if (nodes.length === 0) throw noCluster(name);
+      const unfinished = await unfinishedUpgrade(engine, name);
+      if (nodes.length === 0) throw unfinished ?? noCluster(name);
+      if (unfinished !== undefined) context.note(`${unfinished.message}; ${unfinished.fix}`);
       const agents = await askAll(engine, nodes);
       const document = nodes.map((node) => ({ ...node, agent: agents.get(node.name) }));
       context.answer({ cluster: name, nodes: document }, () => statusAsText(name, nodes, agents));

@@ -19,23 +19,32 @@ export function nodeCommands(cluster: QuickCluster, node: NodeSpec): string[][] 
 
 /** The container of a node. Never --privileged: a host may lack a capability, and it is too much. */
 export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
+  return ['run', '--detach', ...containerWords(cluster, node, mountsOf(cluster, node))];
+}
+
+/** What follows `docker run` or `docker create`. */
+export function containerWords(
+  cluster: QuickCluster,
+  node: NodeSpec,
+  mounts: ReturnType<typeof mountsOf>,
+): string[] {
   return [
-    ...['run', '--detach', '--tty', '--name', node.container, '--hostname', node.name],
+    ...['--tty', '--name', node.container, '--hostname', node.name],
     ...labels(cluster, node).flatMap((label) => ['--label', label]),
     ...['--network', networkOf(cluster), '--ip', node.address, '--stop-timeout', String(STOP_SECONDS)],
     ...flagsOfRights(cluster),
     ...TMPFS.flatMap((place) => ['--tmpfs', place]),
     ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`],
-    ...mountsOf(cluster, node).flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
+    ...mounts.flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
     ...Object.entries(node.environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]),
     cluster.image,
   ];
 }
 
-/** A container that goes when its script has ended, with the rights of a node that runs pods. */
-export function trialArgv(image: string, script: string): string[] {
+/** A container that goes when its script has ended, with the rights of a node. */
+export function trialArgv(image: string, script: string, runsPods = true): string[] {
   const words = ['--network', 'none', '--entrypoint', 'sh'];
-  return ['run', '--rm', ...words, ...flagsOfRights({ runsPods: true }), image, '-c', script];
+  return ['run', '--rm', ...words, ...flagsOfRights({ runsPods }), image, '-c', script];
 }
 
 function flagsOfRights(cluster: Pick<QuickCluster, 'runsPods'>): string[] {

@@ -12,6 +12,7 @@ import {
   LABELS,
   networkOf,
   nodesOf,
+  PREVIOUS,
   type QuickCluster,
   type RunningNode,
 } from './spec.ts';
@@ -20,6 +21,33 @@ export type { RunningNode };
 
 /** The containers of a cluster, by number. */
 export async function listNodes(engine: Engine, cluster: string): Promise<RunningNode[]> {
+  return (await listContainers(engine, cluster)).filter(({ container }) => !container.endsWith(PREVIOUS));
+}
+
+/** The nodes that are in the middle of an upgrade, with the usual names of their containers. */
+export async function listPrevious(
+  engine: Engine,
+  cluster: string,
+): Promise<Pick<RunningNode, 'name' | 'container'>[]> {
+  return (await listContainers(engine, cluster))
+    .filter(({ container }) => container.endsWith(PREVIOUS))
+    .map(({ name, container }) => ({ name, container: container.slice(0, -PREVIOUS.length) }));
+}
+
+/** For the operator, if a node is between two containers. */
+export async function unfinishedUpgrade(engine: Engine, cluster: string): Promise<OperatorError | undefined> {
+  const [node] = await listPrevious(engine, cluster);
+  return (
+    node &&
+    new OperatorError({
+      code: 'docker.upgrade-unfinished',
+      message: `the upgrade of ${node.name} is not finished`,
+      fix: `if it was interrupted, continue it: ${clusterCommand(cluster, 'upgrade')}`,
+    })
+  );
+}
+
+async function listContainers(engine: Engine, cluster: string): Promise<RunningNode[]> {
   const columns = [
     `{{.Label "${LABELS.node}"}}`,
     '{{.Names}}',

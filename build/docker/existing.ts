@@ -10,6 +10,8 @@ export interface Made {
   readonly imageId: string;
   /** The folder that is mounted as its seed. */
   readonly seed: string | undefined;
+  /** The places of its volumes. */
+  readonly mounted?: readonly string[] | undefined;
   readonly runsPods: boolean;
   /** What `--env` gave it. */
   readonly environment: Readonly<Record<string, string>>;
@@ -38,6 +40,7 @@ export async function inspectNodes(engine: Engine, all: readonly RunningNode[]):
       container,
       imageId: found[index]?.Image ?? '',
       seed: found[index]?.Mounts.find(({ Destination }) => Destination === SEED_PLACE)?.Source,
+      mounted: found[index]?.Mounts.map(({ Destination }) => Destination),
       runsPods: variables.includes('NODE_K3S_ENABLED=true'),
       environment: Object.fromEntries(given.map((it) => it.split(/=(.*)/s, 2))),
     };

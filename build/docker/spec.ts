@@ -84,6 +84,9 @@ export const TMPFS = ['/run', '/run/lock'] as const;
 /** AppArmor's profile for containers forbids mounts. seccomp stays as the engine has it. */
 const SECURITY = ['apparmor=unconfined'] as const;
 
+/** Ends the name of a node's old container while its new one is on trial. */
+export const PREVIOUS = '.previous';
+
 export const SEED_PLACE = '/run/clusteros/seed';
 export const LABELS = {
   cluster: 'org.clusteros.cluster',
