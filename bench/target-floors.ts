@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import * as path from 'node:path';
 import { BLOCK_SIZE } from '../build/assemble/squashfs/tables.ts';
 import { LEVEL } from '../build/assemble/squashfs/write.ts';
-import type { Target } from '../build/definition/plan.ts';
+import type { ImageTarget } from '../build/definition/plan.ts';
 import { run } from '../build/host.ts';
 
 interface Floor {
@@ -22,7 +22,7 @@ const SQUASHFS = ['-noappend', '-quiet', '-no-progress', ...AS_OURS];
  * @param image one of our artifacts, whose content is unpacked beforehand
  * @param folder for what is unpacked and made
  */
-export async function floorOf(target: Target, image: string, folder: string): Promise<Floor> {
+export async function floorOf(target: ImageTarget, image: string, folder: string): Promise<Floor> {
   const at = (name: string) => path.join(folder, name);
   const making = (
     words: string,

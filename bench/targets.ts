@@ -10,7 +10,7 @@
 import { mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { TARGETS, type Target } from '../build/definition/plan.ts';
+import { type ImageTarget, TARGETS } from '../build/definition/plan.ts';
 import { clock, run } from '../build/host.ts';
 import { cacheEnvironment, cli, eventsIn, lastEvent, ROOT, type TestImage } from '../test/images.ts';
 import { median, table, verdict } from './figures.ts';
@@ -42,7 +42,7 @@ async function bench(): Promise<void> {
     'floor, MiB',
   ];
   const rows = [[...head, 'command, s', 'floor']];
-  const made = new Map<Target, TestImage>();
+  const made = new Map<ImageTarget, TestImage>();
   for (const target of ONLY.length > 0 ? ONLY : TARGETS) {
     say(`${target} ...`);
     const { image, row } = await figuresOf(target);
@@ -63,7 +63,7 @@ async function bench(): Promise<void> {
   sayLoad();
 }
 
-async function figuresOf(target: Target): Promise<{ image: TestImage; row: string[] }> {
+async function figuresOf(target: ImageTarget): Promise<{ image: TestImage; row: string[] }> {
   const image = (await build([target], path.join('kept', target))).result;
   const place = path.join(folder, `floor-${target === 'iso' ? 'usb' : target}`);
   const { words, make, digest } = await floorOf(target, image.image, makeFolder(place));
@@ -126,13 +126,16 @@ interface Times {
 }
 
 /** A build that finds the tree in the cache, and nothing in its place. */
-async function buildTimes(targets: readonly Target[]): Promise<Times> {
+async function buildTimes(targets: readonly ImageTarget[]): Promise<Times> {
   const { times } = await build(targets, 'again');
   rmSync(path.join(folder, 'again'), { recursive: true });
   return times;
 }
 
-async function build(targets: readonly Target[], name: string): Promise<{ result: TestImage; times: Times }> {
+async function build(
+  targets: readonly ImageTarget[],
+  name: string,
+): Promise<{ result: TestImage; times: Times }> {
   const output = path.join(folder, name);
   const argv = cli(
     'image',

@@ -195,7 +195,11 @@ export async function presentArtifact(
 }
 
 /** The same for a medium and for the upgrade bundle of its system: a node that runs it needs no upgrade. */
-function buildOf(plan: Plan, { packages, agent, largeFiles, notebooks }: Parts, own: readonly LayerFile[]): string {
+function buildOf(
+  plan: Plan,
+  { packages, agent, largeFiles, notebooks }: Parts,
+  own: readonly LayerFile[],
+): string {
   return keyOf({
     parts: [packages.key, agent.sha256, notebooks?.key ?? null],
     files: [plan.files, own, largeFiles.map((each) => [each.path, each.mode, each.sha256])],

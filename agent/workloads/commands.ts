@@ -4,10 +4,10 @@ import { GATEWAY_COMMANDS } from './gateway/commands.ts';
 import { HOME_COMMANDS } from './home/commands.ts';
 import { JUPYTERHUB_COMMANDS } from './jupyterhub/commands.ts';
 import { K3S_COMMANDS } from './k3s/commands.ts';
-import { UPGRADE_COMMANDS } from './upgrade/commands.ts';
-import { RELEASE_COMMANDS } from './release/commands.ts';
 import { PAGE_COMMANDS } from './page/commands.ts';
+import { RELEASE_COMMANDS } from './release/commands.ts';
 import { SLURM_COMMANDS } from './slurm/commands.ts';
+import { UPGRADE_COMMANDS } from './upgrade/commands.ts';
 
 /** Apart from `workloads.ts`, so that a command starts without loading any workload. */
 export const WORKLOAD_COMMANDS: readonly CommandSet[] = [

@@ -7,9 +7,9 @@ import { home } from './home/workload.ts';
 import { createJupyterhub } from './jupyterhub/workload.ts';
 import { K3S_WORKLOADS } from './k3s/k3s.ts';
 import { nodeMetrics } from './node-metrics/workload.ts';
-import { upgradeService } from './upgrade/service.ts';
 import { page } from './page/workload.ts';
 import { SLURM_WORKLOADS } from './slurm/slurm.ts';
+import { upgradeService } from './upgrade/service.ts';
 
 /** All that the cluster runs. Their commands are listed in `commands.ts`, which loads none of this. */
 export const WORKLOADS: readonly Workload[] = [

@@ -1,6 +1,5 @@
 /** How each target is made of the root file system. A new target is one entry here, and its layers. */
 import { indexOf } from '../../agent/node/slots/bundle.ts';
-import { assembleUpgrade } from './upgrade/bundle.ts';
 import { sampleFiles } from '../../firstboot/sample.ts';
 import type { LayerFile } from '../../image-layers/layer.ts';
 import { LIVE_FILES } from '../../image-layers/live/layer.ts';
@@ -10,6 +9,7 @@ import { assembleDocker } from './docker/docker-archive.ts';
 import { assembleIso } from './iso/iso-image.ts';
 import type { AssembleOptions } from './options.ts';
 import { assembleQcow2, diskFiles } from './qcow2-image.ts';
+import { assembleUpgrade } from './upgrade/bundle.ts';
 import { assembleUsb, bmapOf } from './usb/usb-image.ts';
 
 interface TargetRecipe {

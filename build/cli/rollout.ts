@@ -11,6 +11,7 @@ import { addAgentUpdate } from './rollout-agent.ts';
 import { type EachFlags, onMachines, overMachines } from './rollout-each.ts';
 import { addInstall } from './rollout-install.ts';
 import { addOffers } from './rollout-offers.ts';
+import { addUpgrade } from './rollout-upgrade.ts';
 import { checkAsText, statusAsText } from './rollout-view.ts';
 
 /** Of what only looks: a machine that hangs is given up. */
@@ -29,6 +30,7 @@ Examples:
   ${COMMAND} rollout run --only rack-1 --root -- apt-get update
   ${COMMAND} rollout status                         show the nodes and their cluster
   ${COMMAND} rollout settings node.yaml --only rack-1
+  ${COMMAND} rollout upgrade dist/lab-debian-13-amd64-upgrade --check
   ${COMMAND} rollout adopt --check                  show what adopt would change
   ${COMMAND} rollout install lab.iso --check        show which disk the image would replace
 
@@ -49,6 +51,7 @@ docs/guides/machines.md shows how to write machines.yaml.
     .action((flags: EachFlags) => status(context, flags));
   addOffers(family, context);
   addAgentUpdate(family, context);
+  addUpgrade(family, context);
   addAdoption(family, context);
   addInstall(family, context);
 };

@@ -117,7 +117,9 @@ function targetsOf(definition: Definition, flag: string | readonly string[] | un
     const known = [...EVERY_TARGET, 'all'];
     if (!known.includes(name)) throw wrongFlag('--target', name, known);
   }
-  return EVERY_TARGET.filter((target) => wanted.includes(target) || (wanted.includes('all') && !isBundle(target)));
+  return EVERY_TARGET.filter(
+    (target) => wanted.includes(target) || (wanted.includes('all') && !isBundle(target)),
+  );
 }
 
 function isBundle(target: Target): target is keyof typeof BUNDLE_TARGETS {

@@ -4,6 +4,7 @@ import type { LockedEnvironment } from './environments.ts';
 
 /** What can be built, in the order in which it is. */
 export const TARGETS = ['qcow2', 'docker', 'usb', 'iso'] as const;
+export type ImageTarget = (typeof TARGETS)[number];
 /** Upgrade bundles, each with the target whose system it carries. `all` does not include them. */
 export const BUNDLE_TARGETS = { upgrade: 'iso', 'upgrade-qcow2': 'qcow2' } as const;
 export const EVERY_TARGET = [...TARGETS, 'upgrade', 'upgrade-qcow2'] as const;

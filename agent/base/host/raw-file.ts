@@ -14,7 +14,10 @@ const { O_RDONLY, O_RDWR, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
 
 /** The kernel refuses a partition that is mounted. @throws AgentError `file.unwritable`; so do the methods */
 export function openExclusive(file: string): RawFile {
-  return rawFile(file, attempt(file, () => fs.openSync(file, O_RDWR | O_EXCL)));
+  return rawFile(
+    file,
+    attempt(file, () => fs.openSync(file, O_RDWR | O_EXCL)),
+  );
 }
 
 /** For reading. Undefined unless it is a regular file of this process's user. */
@@ -32,10 +35,15 @@ export function openOwn(file: string): RawFile | undefined {
 function rawFile(file: string, descriptor: number): RawFile {
   return {
     read: (into, position) =>
-      into.subarray(0, attempt(file, () => fs.readSync(descriptor, into, 0, into.length, position))),
+      into.subarray(
+        0,
+        attempt(file, () => fs.readSync(descriptor, into, 0, into.length, position)),
+      ),
     write(bytes, position) {
       for (let done = 0; done < bytes.length; )
-        done += attempt(file, () => fs.writeSync(descriptor, bytes, done, bytes.length - done, position + done));
+        done += attempt(file, () =>
+          fs.writeSync(descriptor, bytes, done, bytes.length - done, position + done),
+        );
     },
     sync: () => attempt(file, () => fs.fdatasyncSync(descriptor)),
     [Symbol.dispose]: () => fs.closeSync(descriptor),

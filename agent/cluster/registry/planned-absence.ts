@@ -10,7 +10,10 @@ export const PLANNED_ABSENCE_MS = 90 * 60_000;
 const turns = z.object({ cluster: z.string(), restarting: z.array(z.string()) });
 
 /** Ids of the nodes that restart for an upgrade: nothing replaces them, and they get no new duty. Pure. */
-export function plannedAbsences(registry: Registry | undefined, cluster: string | undefined): ReadonlySet<string> {
+export function plannedAbsences(
+  registry: Registry | undefined,
+  cluster: string | undefined,
+): ReadonlySet<string> {
   const value = registry?.kept?.[UPGRADE]?.value;
   const record = value === undefined ? undefined : parseValue(turns, value);
   return new Set(record?.cluster === cluster ? record?.restarting : []);

@@ -62,17 +62,22 @@ export function fitOf(node: Inspection, image: Header): Fit {
   const [from, to] = [systemOf(node.id), systemOf(image.id)];
   const refusals = from === to ? [] : [`it runs ${from}, and the bundle is for ${to}`];
   if (image.map.size > node.slotBytes)
-    refusals.push(`the new root needs ${mib(image.map.size)} MiB, and the slot has ${mib(node.slotBytes)} MiB`);
+    refusals.push(
+      `the new root needs ${mib(image.map.size)} MiB, and the slot has ${mib(node.slotBytes)} MiB`,
+    );
   const losses: string[] = [];
   for (const [name, now] of Object.entries(node.engines)) {
     const next = image.packages[name];
     if (next === undefined) losses.push(`${ENGINES[name]}, which the new image lacks`);
     else if (seriesOf(now) !== seriesOf(next))
-      refusals.push(`${ENGINES[name]} cannot change from ${seriesOf(now)} to ${seriesOf(next)} in an upgrade`);
+      refusals.push(
+        `${ENGINES[name]} cannot change from ${seriesOf(now)} to ${seriesOf(next)} in an upgrade`,
+      );
   }
   for (const [name, now] of Object.entries(node.byHand)) {
     const next = image.packages[name];
-    if (next !== now) losses.push(`package ${name} ${now}${next === undefined ? '' : ` (the image has ${next})`}`);
+    if (next !== now)
+      losses.push(`package ${name} ${now}${next === undefined ? '' : ` (the image has ${next})`}`);
   }
   return { refusals, losses: [...losses, ...node.lostFiles] };
 }

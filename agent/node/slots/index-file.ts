@@ -5,7 +5,15 @@ import { createZstdDecompress } from 'node:zlib';
 import { AgentError } from '../../base/errors.ts';
 import { fileStream } from '../../base/host.ts';
 import { faultOfMap } from '../../base/media/block-map.ts';
-import { type Chunk, damaged, type Header, headerSchema, type IndexLine, isZstdError, LONGEST_CHUNK } from './bundle.ts';
+import {
+  type Chunk,
+  damaged,
+  type Header,
+  headerSchema,
+  type IndexLine,
+  isZstdError,
+  LONGEST_CHUNK,
+} from './bundle.ts';
 
 /** That of a root of about 100 GiB. */
 export const LARGEST_INDEX = 256 * 2 ** 20;
@@ -52,7 +60,13 @@ export async function* readChunks(index: string): AsyncGenerator<readonly Chunk[
       const [sha256, offset, length, inFile] = line as Exclude<IndexLine, string>;
       if (!/^[0-9a-f]{64}$/.test(sha256) || !(offset >= 0 && length > 0 && length <= LONGEST_CHUNK))
         throw damaged('its index has an invalid chunk');
-      chunks.push({ sha256, offset, length, file: inFile === undefined ? undefined : file, inFile: inFile ?? 0 });
+      chunks.push({
+        sha256,
+        offset,
+        length,
+        file: inFile === undefined ? undefined : file,
+        inFile: inFile ?? 0,
+      });
     }
     yield chunks;
   }
@@ -70,6 +84,8 @@ async function* linesOf(file: string): AsyncGenerator<unknown[]> {
       if (lines.length > 0) yield lines.map((line) => JSON.parse(line));
     }
   } catch (cause) {
-    throw cause instanceof SyntaxError || isZstdError(cause) ? damaged('its index is unreadable', cause) : cause;
+    throw cause instanceof SyntaxError || isZstdError(cause)
+      ? damaged('its index is unreadable', cause)
+      : cause;
   }
 }

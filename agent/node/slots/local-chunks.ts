@@ -13,7 +13,9 @@ interface LocalChunks extends Disposable {
 export function openLocalChunks(root: string): LocalChunks {
   const memory = Buffer.alloc(LONGEST_CHUNK);
   const window = Buffer.alloc(CUT_WINDOW);
-  let open: { readonly name: string; readonly file: RawFile | undefined; places?: Map<string, number> } | undefined;
+  let open:
+    | { readonly name: string; readonly file: RawFile | undefined; places?: Map<string, number> }
+    | undefined;
   const close = (): void => open?.file?.[Symbol.dispose]();
   return {
     find({ file: name, inFile, length, sha256 }) {

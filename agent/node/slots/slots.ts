@@ -41,9 +41,14 @@ export function createSlots({ run }: Pick<Paths, 'run'>): Slots {
       await inUnit('write the idle slot', [...lock, ...work('finish', bundle, device)]);
       await shell('prepare the new root', 'settle.sh');
     },
-    provide: async (bundle, list) => void (await inUnit('read chunks for a peer', work('provide', bundle, list))),
+    provide: async (bundle, list) =>
+      void (await inUnit('read chunks for a peer', work('provide', bundle, list))),
     async arm(trialSeconds) {
-      await shell('switch slots', 'arm.sh', textOf('trial.service.in').replace('@SECONDS@', `${trialSeconds}`));
+      await shell(
+        'switch slots',
+        'arm.sh',
+        textOf('trial.service.in').replace('@SECONDS@', `${trialSeconds}`),
+      );
     },
     commit: async () => void (await shell('keep the new image', 'commit.sh')),
   };
@@ -56,18 +61,31 @@ export function slotScript(name: string, words: readonly string[] = []): string 
 }
 
 function textOf(name: string): string {
-  return embeddedScript(`node/slots/scripts/${name}`).replace(/^\. \.\/([\w-]+\.sh)$/gm, (_, file: string) => textOf(file));
+  return embeddedScript(`node/slots/scripts/${name}`).replace(/^\. \.\/([\w-]+\.sh)$/gm, (_, file: string) =>
+    textOf(file),
+  );
 }
 
 async function inUnit(what: string, argv: readonly string[], input?: string): Promise<string> {
   const unit = ['--quiet', '--pipe', '--wait', '--collect', `--description=Cluster-OS upgrade: ${what}`];
-  const properties = ['PrivateMounts=yes', 'IOWeight=20', 'Environment=LC_ALL=C'].map((it) => `--property=${it}`);
-  const { code, stdout, stderr } = await programs.run(['/usr/bin/systemd-run', ...unit, ...properties, '--', ...argv], {
-    input,
-    timeoutMs: STEP_MS,
-    outputBytes: 64 * 2 ** 20,
-  });
+  const properties = ['PrivateMounts=yes', 'IOWeight=20'].map((it) => `--property=${it}`);
+  const { code, stdout, stderr } = await programs.run(
+    ['/usr/bin/systemd-run', ...unit, ...properties, '--', ...argv],
+    {
+      input,
+      timeoutMs: STEP_MS,
+      outputBytes: 64 * 2 ** 20,
+    },
+  );
   if (code === 0) return stdout;
-  const why = stderr.replace(/^node-agent: /, '').trim().replace(/\s*\n\s*/g, '; ').slice(-300);
-  throw new AgentError({ code: 'upgrade.step', exit: 'storage', message: `cannot ${what}: ${why || `exit code ${code}`}` });
+  const why = stderr
+    .replace(/^node-agent: /, '')
+    .trim()
+    .replace(/\s*\n\s*/g, '; ')
+    .slice(-300);
+  throw new AgentError({
+    code: 'upgrade.step',
+    exit: 'storage',
+    message: `cannot ${what}: ${why || `exit code ${code}`}`,
+  });
 }

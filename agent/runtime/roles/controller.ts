@@ -224,7 +224,10 @@ const UNSET: Obstacle = {
   reason: "not configured in this node's settings",
   endedBy: 'no action needed; to run it here, change the settings',
 };
-const SHUTS_DOWN: Obstacle = { reason: 'this node is shutting down, or being upgraded', endedBy: 'no action needed' };
+const SHUTS_DOWN: Obstacle = {
+  reason: 'this node is shutting down, or being upgraded',
+  endedBy: 'no action needed',
+};
 const OTHER_CLUSTER: Obstacle = {
   reason: 'this node is stopping the roles of its former cluster',
   endedBy: 'no action needed',

@@ -18,7 +18,10 @@ export function continues({ state, back, bundle }: Upgrade, given: string): bool
 export function needEnded(before: Upgrade | undefined): void {
   if (before === undefined) return;
   if (before.state === 'running' || before.state === 'paused')
-    throw notNow(`the ${titleOf(before)} is still ${before.state}`, 'let it finish, or run node-agent upgrade cancel');
+    throw notNow(
+      `the ${titleOf(before)} is still ${before.state}`,
+      'let it finish, or run node-agent upgrade cancel',
+    );
   needVerdicts(before);
 }
 
@@ -50,7 +53,10 @@ export function cancelled({ reason: _, ...before }: Upgrade): Upgrade {
 
 export function rolledBack({ reason: _, proven: __, ...before }: Upgrade, run: string): Upgrade {
   if (before.back && before.state !== 'cancelled')
-    throw notNow(`the ${titleOf(before)} is already ${before.state}`, 'for another image, run clusteros-build rollout upgrade BUNDLE');
+    throw notNow(
+      `the ${titleOf(before)} is already ${before.state}`,
+      'for another image, run clusteros-build rollout upgrade BUNDLE',
+    );
   needVerdicts(before);
   return { ...before, run, back: true, state: 'running', draining: [], skipped: [] };
 }

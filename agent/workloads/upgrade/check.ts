@@ -11,7 +11,13 @@ import { askLiving, defineQuestion, membersOf, type Question } from './survey.ts
 
 export const checkSchema = z.object({
   build: z.string(),
-  nodes: z.array(fitSchema.extend({ id: z.string(), name: z.string(), state: z.enum(['checked', 'current', 'off', 'skipped']) })),
+  nodes: z.array(
+    fitSchema.extend({
+      id: z.string(),
+      name: z.string(),
+      state: z.enum(['checked', 'current', 'off', 'skipped']),
+    }),
+  ),
   warnings: z.array(z.string()),
 });
 export type Check = z.infer<typeof checkSchema>;
@@ -31,21 +37,32 @@ const KEPT_MS = 20_000;
 const SILENT = 'its agent does not answer, or is too old: run clusteros-build rollout agent';
 const FITS: Fit = { refusals: [], losses: [] };
 
-export function createCheck(context: ServiceContext, slots: Slots): (image: Header, skipped: readonly string[]) => Promise<Check> {
-  const inspect = patiently(defineQuestion(context, 'upgrade-inspect', findingSchema, inBackground(context, slots)));
+export function createCheck(
+  context: ServiceContext,
+  slots: Slots,
+): (image: Header, skipped: readonly string[]) => Promise<Check> {
+  const inspect = patiently(
+    defineQuestion(context, 'upgrade-inspect', findingSchema, inBackground(context, slots)),
+  );
   return async (image, skipped) => {
     const members = membersOf(context);
-    const findings = await askLiving(members.filter(({ id }) => !skipped.includes(id)), inspect);
+    const findings = await askLiving(
+      members.filter(({ id }) => !skipped.includes(id)),
+      inspect,
+    );
     const nodes = members.map(({ id, name }): Check['nodes'][number] => {
       if (!findings.has(id)) return { id, name, state: skipped.includes(id) ? 'skipped' : 'off', ...FITS };
       const { build, leftOut, inspection, error = SILENT } = findings.get(id) ?? {};
       if (build === image.build) return { id, name, state: 'current', ...FITS };
-      const fit = inspection ? fitOf(inspection, image) : { ...FITS, ...(leftOut ? { leftOut } : { refusals: [error] }) };
+      const fit = inspection
+        ? fitOf(inspection, image)
+        : { ...FITS, ...(leftOut ? { leftOut } : { refusals: [error] }) };
       return { id, name, state: 'checked', ...fit };
     });
     const server = members.find(({ id }) => id === homeServerIn(context));
     const warnings = [
-      (context.get('consensus')?.voters.length ?? 0) < 3 && 'with fewer than three voters, the cluster starts no jobs while a voter restarts',
+      (context.get('consensus')?.voters.length ?? 0) < 3 &&
+        'with fewer than three voters, the cluster starts no jobs while a voter restarts',
       server !== undefined && `programs that use home directories wait while ${server.name} restarts`,
     ];
     return { build: image.build, nodes, warnings: warnings.filter((it) => it !== false) };

@@ -39,10 +39,16 @@ export const UPGRADE_COMMANDS: CommandSet = {
       load: async () => (await import('./cli/steer.ts')).upgradeStatus,
     },
     steering('pause', 'restart no more nodes, and let draining ones take jobs again'),
-    { ...steering('resume', 'continue, and retry failed nodes; name skipped nodes to include them again'), args: '[nodes...]' },
+    {
+      ...steering('resume', 'continue, and retry failed nodes; name skipped nodes to include them again'),
+      args: '[nodes...]',
+    },
     { ...steering('skip', 'continue without these nodes'), args: '<nodes...>' },
     steering('cancel', 'end the upgrade; each node keeps the image that it runs'),
-    { ...steering('rollback', 'return the upgraded nodes to their previous image, in turns'), options: [YES] },
+    {
+      ...steering('rollback', 'return the upgraded nodes to their previous image, in turns'),
+      options: [YES],
+    },
     {
       name: 'upgrade receive',
       summary: 'take one step of clusteros-build rollout upgrade',

@@ -29,10 +29,15 @@ export function createDriver(context: ServiceContext, reportOf: Question<Report>
   let nudge = (): void => {};
 
   const recent = (upgrade: Upgrade): Question<Report> => {
-    const decisive = [...upgrade.draining, ...upgrade.restarting, ...(context.get('consensus')?.voters ?? [])];
+    const decisive = [
+      ...upgrade.draining,
+      ...upgrade.restarting,
+      ...(context.get('consensus')?.voters ?? []),
+    ];
     return async (id) => {
       const [last, atMs] = [known.get(id), clock.monotonicMs()];
-      if (last?.report.run === upgrade.run && atMs - last.atMs < FRESH_MS && !decisive.includes(id)) return last.report;
+      if (last?.report.run === upgrade.run && atMs - last.atMs < FRESH_MS && !decisive.includes(id))
+        return last.report;
       known.delete(id);
       const report = await reportOf(id);
       if (report !== undefined) known.set(id, { report, atMs });

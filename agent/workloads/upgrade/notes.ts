@@ -12,7 +12,13 @@ export function imageNotes(image: RunningImage | undefined, now: Date): StatusNo
     {
       topic: 'image',
       text: `${image.build}, ${count(Math.floor(seconds / 86_400), 'day')} old (packages of ${date})`,
-      gauges: [{ name: 'clusteros_image_age_seconds', help: 'Age of the packages in the running image.', value: seconds }],
+      gauges: [
+        {
+          name: 'clusteros_image_age_seconds',
+          help: 'Age of the packages in the running image.',
+          value: seconds,
+        },
+      ],
     },
   ];
 }
@@ -28,8 +34,16 @@ export function upgradeNotes(upgrade: Upgrade | undefined, { step, detail }: Pro
       topic: 'upgrade',
       text: isOver ? head : `${head}; ${here}; see node-agent upgrade status`,
       gauges: [
-        { name: 'clusteros_upgrade_running', help: 'An upgrade or a rollback is running.', value: Number(state === 'running') },
-        { name: 'clusteros_upgrade_stopped', help: 'A failed node has stopped an upgrade.', value: Number(state === 'stopped') },
+        {
+          name: 'clusteros_upgrade_running',
+          help: 'An upgrade or a rollback is running.',
+          value: Number(state === 'running'),
+        },
+        {
+          name: 'clusteros_upgrade_stopped',
+          help: 'A failed node has stopped an upgrade.',
+          value: Number(state === 'stopped'),
+        },
       ],
     },
   ];

@@ -11,11 +11,31 @@ import { damaged, digest } from '../../node/slots/bundle.ts';
 import { removeOtherStores, storeOf, verifyStore } from '../../node/slots/store.ts';
 import { defineOperation, LONG_MS, nodeReference } from '../../runtime/contract/operation.ts';
 import type { ServiceContext } from '../../runtime/contract/service.ts';
-import { cancelled, continues, needEnded, notNow, paused, resumed, rolledBack, started, withSkipped } from './changes.ts';
+import {
+  cancelled,
+  continues,
+  needEnded,
+  notNow,
+  paused,
+  resumed,
+  rolledBack,
+  started,
+  withSkipped,
+} from './changes.ts';
 import { checkSchema, type createCheck } from './check.ts';
 import { planOrder, stepOf } from './order.ts';
-import { LARGEST_BATCH, MOST_SKIPPED, parseUpgrade, type Report, STEPS, titleOf, type Upgrade, upgradeIn, upgradeRecord } from './record.ts';
 import { paceSchema } from './pace.ts';
+import {
+  LARGEST_BATCH,
+  MOST_SKIPPED,
+  parseUpgrade,
+  type Report,
+  STEPS,
+  titleOf,
+  type Upgrade,
+  upgradeIn,
+  upgradeRecord,
+} from './record.ts';
 import { membersOf, type Question, surveyCluster } from './survey.ts';
 
 export interface UpgradeParts {
@@ -127,7 +147,8 @@ const NOTES: Readonly<Record<Upgrade['state'], string | undefined>> = {
   running: 'The cluster continues on its own. To follow it, run on any node: node-agent upgrade status',
   paused: 'Nodes that are restarting finish their turn. To continue: node-agent upgrade resume',
   stopped: 'To continue: node-agent upgrade resume',
-  cancelled: 'Each node keeps the image that it runs. To return the upgraded ones: node-agent upgrade rollback',
+  cancelled:
+    'Each node keeps the image that it runs. To return the upgraded ones: node-agent upgrade rollback',
   done: undefined,
 };
 

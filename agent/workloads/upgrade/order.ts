@@ -38,8 +38,11 @@ export function planOrder(current: Current, cluster: SeenCluster): Order {
 
   const draining = new Set(upgrade.draining);
   const restarting = new Set(upgrade.restarting);
-  const hasCritical = (ids: ReadonlySet<string>): boolean => cluster.nodes.some((it) => ids.has(it.id) && isCritical(it));
-  const obstacles = new Map(at('staged', 'drained').map((node) => [node, obstacleTo(node, upgrade, cluster)]));
+  const hasCritical = (ids: ReadonlySet<string>): boolean =>
+    cluster.nodes.some((it) => ids.has(it.id) && isCritical(it));
+  const obstacles = new Map(
+    at('staged', 'drained').map((node) => [node, obstacleTo(node, upgrade, cluster)]),
+  );
   for (const node of at('drained')) {
     const hasRoom = isCritical(node) ? restarting.size === 0 : !hasCritical(restarting);
     if (hasRoom && obstacles.get(node) === undefined && draining.delete(node.id)) restarting.add(node.id);
@@ -64,7 +67,10 @@ export function planOrder(current: Current, cluster: SeenCluster): Order {
 }
 
 /** As the cluster sees it. */
-export function stepOf(upgrade: Upgrade, { id, isAlive, report }: SeenNode): Report['step'] | 'skipped' | 'off' | 'silent' {
+export function stepOf(
+  upgrade: Upgrade,
+  { id, isAlive, report }: SeenNode,
+): Report['step'] | 'skipped' | 'off' | 'silent' {
   const isRestarting = upgrade.restarting.includes(id);
   if (upgrade.skipped.includes(id) && !isRestarting) return 'skipped';
   if (report?.run === upgrade.run) return report.step;
@@ -85,10 +91,14 @@ function withVerdicts({ upgrade, revision }: Current, nodes: readonly SeenNode[]
     return step === 'failed' || (rests && node.report.revision === revision);
   };
   const proven = among(upgrade.restarting).find((node) => stepOf(upgrade, node) === 'done')?.id;
-  const failed = nodes.find((node) => stepOf(upgrade, node) === 'failed' && !upgrade.skipped.includes(node.id));
+  const failed = nodes.find(
+    (node) => stepOf(upgrade, node) === 'failed' && !upgrade.skipped.includes(node.id),
+  );
   const stops = failed !== undefined && !['stopped', 'cancelled'].includes(upgrade.state);
   const drains = (node: SeenNode): boolean =>
-    upgrade.state === 'running' && !stops && ['staged', 'draining', 'drained', 'silent'].includes(stepOf(upgrade, node));
+    upgrade.state === 'running' &&
+    !stops &&
+    ['staged', 'draining', 'drained', 'silent'].includes(stepOf(upgrade, node));
   return {
     ...upgrade,
     ...(stops ? { state: 'stopped', reason: `${failed.name}: ${failed.report?.detail}`.slice(0, 500) } : {}),
@@ -98,14 +108,21 @@ function withVerdicts({ upgrade, revision }: Current, nodes: readonly SeenNode[]
   };
 }
 
-function obstacleTo(node: SeenNode, { skipped, restarting }: Upgrade, { nodes, otherChange }: SeenCluster): string | undefined {
+function obstacleTo(
+  node: SeenNode,
+  { skipped, restarting }: Upgrade,
+  { nodes, otherChange }: SeenCluster,
+): string | undefined {
   if (!isCritical(node)) return undefined;
   if (otherChange !== undefined) return otherChange;
   const voters = nodes.filter(({ place }) => place === 'voter');
   // One that restarts blocks by its turn.
   const unwell = voters.filter((it) => it !== node && !it.report?.isHealthy && !restarting.includes(it.id));
-  const isAccepted = unwell.every(({ id }) => skipped.includes(id)) && mayRestart(voters.length, unwell.length);
-  return isAccepted ? undefined : `all other voters to be healthy; check ${firstFew(unwell.map(({ name }) => name))}`;
+  const isAccepted =
+    unwell.every(({ id }) => skipped.includes(id)) && mayRestart(voters.length, unwell.length);
+  return isAccepted
+    ? undefined
+    : `all other voters to be healthy; check ${firstFew(unwell.map(({ name }) => name))}`;
 }
 
 /** Whether one more voter can be away. Fewer than three cannot keep a quorum, and pause instead. */

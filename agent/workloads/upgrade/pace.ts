@@ -11,7 +11,10 @@ export interface StartFlags {
   readonly trial?: string;
 }
 
-export const paceSchema = upgradeRecord.pick({ batch: true, trialSeconds: true }).partial().extend({ skip: z.array(z.string()) });
+export const paceSchema = upgradeRecord
+  .pick({ batch: true, trialSeconds: true })
+  .partial()
+  .extend({ skip: z.array(z.string()) });
 export type Pace = z.infer<typeof paceSchema>;
 
 /** @returns the mistake as a string */

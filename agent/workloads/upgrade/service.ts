@@ -29,7 +29,10 @@ export const upgradeService: Service<ServiceHooks & UpgradeParts> = {
       check: createCheck(context, slots),
       controllers: [own, driver],
       holdsBack: own.holdsBack,
-      notes: () => [...imageNotes(own.image(), clock.wallClock()), ...upgradeNotes(upgradeIn(context)?.upgrade, own.standing())],
+      notes: () => [
+        ...imageNotes(own.image(), clock.wallClock()),
+        ...upgradeNotes(upgradeIn(context)?.upgrade, own.standing()),
+      ],
     };
   },
 };

@@ -30,11 +30,16 @@ export function defineQuestion<T>(
 
 export function membersOf({ members, get }: ServiceContext): Member[] {
   const voters = get('consensus')?.voters ?? [];
-  return members().filter(({ id, status, evicted }) => voters.includes(id) || (!evicted && status !== 'left'));
+  return members().filter(
+    ({ id, status, evicted }) => voters.includes(id) || (!evicted && status !== 'left'),
+  );
 }
 
 /** By id. */
-export async function askLiving<T>(members: readonly Member[], question: Question<T>): Promise<Map<string, T | undefined>> {
+export async function askLiving<T>(
+  members: readonly Member[],
+  question: Question<T>,
+): Promise<Map<string, T | undefined>> {
   const answers = new Map<string, T | undefined>();
   const queue = members.filter(({ status }) => status === 'alive').values();
   const work = async (): Promise<void> => {
@@ -44,7 +49,10 @@ export async function askLiving<T>(members: readonly Member[], question: Questio
   return answers;
 }
 
-export async function surveyCluster(context: ServiceContext, reportOf: Question<Report>): Promise<SeenCluster> {
+export async function surveyCluster(
+  context: ServiceContext,
+  reportOf: Question<Report>,
+): Promise<SeenCluster> {
   const { get } = context;
   const members = membersOf(context);
   const reports = await askLiving(members, reportOf);

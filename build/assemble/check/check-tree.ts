@@ -43,7 +43,10 @@ async function faultsOf(plan: Checked, root: Root): Promise<TreeFault[]> {
   }
   // A container has the kernel of its host.
   if (plan.target === 'docker') return faults;
-  const live = plan.target !== 'usb' && plan.target !== 'iso' ? [] : [{ name: 'live', files: LIVE_FILES, modules: LIVE_MODULES }];
+  const live =
+    plan.target !== 'usb' && plan.target !== 'iso'
+      ? []
+      : [{ name: 'live', files: LIVE_FILES, modules: LIVE_MODULES }];
   // The live system has the same units below its own, and would repeat their faults.
   if (live.length > 0 && faults.length === 0) {
     const overlay = { files: LIVE_FILES, links: [], units: [], removes: [], programs: [] };

@@ -89,7 +89,7 @@ export function buildExt4(tree: Tree, options: Ext4Options): DiskImage {
     segments.push(...dataSegments(item.node, extents));
   }
 
-  const lastInode = Math.max(LOST_AND_FOUND_INODE, ...items.map((item) => item.inode));
+  const lastInode = items.reduce((last, item) => Math.max(last, item.inode), LOST_AND_FOUND_INODE);
   if (lastInode > geometry.groupCount * INODES_PER_GROUP)
     throw new FileSystemFull('the file system has too few inodes');
   const usage: Usage = {

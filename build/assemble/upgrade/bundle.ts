@@ -1,6 +1,12 @@
 /** The targets upgrade and upgrade-qcow2: a root file system in chunks. agent/node/slots/bundle.ts describes the format. */
 import { constants, zstdCompressSync } from 'node:zlib';
-import { type Header, headerSchema, type IndexLine, indexOf, recordOf } from '../../../agent/node/slots/bundle.ts';
+import {
+  type Header,
+  headerSchema,
+  type IndexLine,
+  indexOf,
+  recordOf,
+} from '../../../agent/node/slots/bundle.ts';
 import { CUT_WINDOW, cutWindow } from '../../../agent/node/slots/cut.ts';
 import { files } from '../../host.ts';
 import { mapImage } from '../live/image-map.ts';
@@ -33,7 +39,10 @@ interface BundleInput extends Pick<AssembleOptions, 'signal' | 'onProgress'> {
 }
 
 /** Write the bundle, and its index beside it. */
-export async function writeBundle(file: string, { about, tree, image, signal, onProgress }: BundleInput): Promise<void> {
+export async function writeBundle(
+  file: string,
+  { about, tree, image, signal, onProgress }: BundleInput,
+): Promise<void> {
   const map = await mapImage(image, ext4Tables(image), async () => signal.throwIfAborted());
   const lines: (Header | IndexLine)[] = [{ ...about, map }];
   const written = new Set<string>();

@@ -61,5 +61,10 @@ function spanOf(run: readonly Segment[]): { from: number; to: number } {
 function joined(run: readonly Segment[]): Part {
   const { from, to } = spanOf(run);
   const bytes = wholeImage({ size: to - from, segments: shift(run, -from) });
-  return { offset: from, length: to - from, inFile: 0, read: async (at, count) => (await bytes).subarray(at, at + count) };
+  return {
+    offset: from,
+    length: to - from,
+    inFile: 0,
+    read: async (at, count) => (await bytes).subarray(at, at + count),
+  };
 }

@@ -3,12 +3,14 @@
 . ./local-files.sh
 
 carry() (
-  cd "$1"
+  cd "$1" || exit
   list=$(mktemp) archive=$2/.carried.tar
   trap 'rm -f "$list" "$archive"' EXIT
   # Accounts of the system come with the image; people, their groups and root's password with the machine.
-  for file in passwd shadow group gshadow subuid subgid; do
+  # The last two tell who is a person.
+  for file in shadow gshadow subuid subgid group passwd; do
     [ -e "etc/$file" ] || continue
+    cp -p "$2/etc/$file" "$2/etc/.$file"
     awk -F: -v OFS=: -v file=$file '
       part == "ids" {
         if ($3 < 1000 || $3 >= 60000) next
@@ -29,8 +31,8 @@ carry() (
       }
       { print }
       END { for (i = 1; i <= count; i++) print own[i] }
-    ' part=ids etc/passwd "$2/etc/passwd" etc/group "$2/etc/group" part=from "etc/$file" part=to "$2/etc/$file" >"$list"
-    cat "$list" >"$2/etc/$file"
+    ' part=ids etc/passwd "$2/etc/passwd" etc/group "$2/etc/group" part=from "etc/$file" part=to "$2/etc/$file" >"$2/etc/.$file"
+    mv "$2/etc/.$file" "$2/etc/$file"
   done
 
   kept_files "$1" >"$list"

@@ -2,10 +2,12 @@
 # The start of each script: the disk of the running root. The slots are its partitions 3 and 4. Mounts end with the script.
 set -eu
 umask 022
+export LC_ALL=C
 work=/run/clusteros/upgrade
 mkdir -p $work/esp $work/slot
 sys=/sys/dev/block/$(mountpoint -d /)
 read -r own <"$sys/partition"
+# shellcheck disable=SC2034 # for the scripts that include this one
 idle=$((7 - own))
 
 partition() {

@@ -4,20 +4,21 @@
 
 # local_files ROOT: of the paths on the standard input. Relative names, each ended by a zero byte.
 local_files() (
-  cd "$1"
+  cd "$1" || exit
   while IFS= read -r place; do
     [ ! -e "./$place" ] && [ ! -L "./$place" ] || find "./$place" -xdev \( -type f -o -type l \) -printf '%C@ %p\0'
   done | sed -z -E '/^[0-9]+(\.0*)? /d; s/^[^ ]* \.\///' | sort -z -u
 )
 
+# kept_places ROOT
 kept_places() {
   printf 'etc/%s\n' machine-id hostname hosts timezone localtime fstab crypttab clusteros rancher ssh sudoers sudoers.d \
     netplan systemd/network systemd/system udev/rules.d sysctl.d modprobe.d modules-load.d security/limits.d profile.d
   printf '%s\n' root boot/grub/clusteros.cfg
-  [ ! -f /etc/clusteros/keep ] ||
-    { tr -d '\000\r' </etc/clusteros/keep && echo; } |
+  [ ! -f "$1/etc/clusteros/keep" ] ||
+    { tr -d '\000\r' <"$1/etc/clusteros/keep" && echo; } |
     sed -n -E '1s/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)//; s/[[:space:]/]+$//; s,^[[:space:]]*/+,,p'
 }
 
 # kept_files ROOT
-kept_files() { kept_places | local_files "$1" | sed -z -E '/^etc\/clusteros\/(image\.json|image-ids|new-root)$/d'; }
+kept_files() { kept_places "$1" | local_files "$1" | sed -z -E '/^etc\/clusteros\/(image\.json|image-ids|new-root)$/d'; }

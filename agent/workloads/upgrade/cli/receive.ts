@@ -9,17 +9,34 @@ import { type Signed, verifyRelease } from '../../../node/release/trust.ts';
 import { damaged, digest, nameOf, recordsIn } from '../../../node/slots/bundle.ts';
 import { digestOfIndex } from '../../../node/slots/index-file.ts';
 import { runningImage } from '../../../node/slots/running-image.ts';
-import { putIndex, putRecord, type Store, signedSchema, stillMissing, storeOf, verifyStore } from '../../../node/slots/store.ts';
+import {
+  putIndex,
+  putRecord,
+  type Store,
+  signedSchema,
+  stillMissing,
+  storeOf,
+  verifyStore,
+} from '../../../node/slots/store.ts';
 import { gatherChunks } from '../../../node/slots/write-slot.ts';
 import { checkUpgrade, startUpgrade } from '../operations.ts';
 import { type Pace, paceSchema } from '../pace.ts';
 
 type Node = Pick<Context, 'paths'>;
 
-const requestSchema = z.object({ bundle: digest, pace: paceSchema, file: z.string().default(''), signed: signedSchema.default({ sums: '' }) });
+const requestSchema = z.object({
+  bundle: digest,
+  pace: paceSchema,
+  file: z.string().default(''),
+  signed: signedSchema.default({ sums: '' }),
+});
 
 /** A later builder calls this, so steps and fields stay. */
-export async function upgradeReceive(context: Context, _: Options, [step = '', text = '']: readonly string[]): Promise<void> {
+export async function upgradeReceive(
+  context: Context,
+  _: Options,
+  [step = '', text = '']: readonly string[],
+): Promise<void> {
   const { bundle, pace, file, signed } = requestSchema.parse(JSON.parse(text));
   const store = storeOf(context.paths, bundle);
   const steps: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -32,7 +49,8 @@ export async function upgradeReceive(context: Context, _: Options, [step = '', t
     start: () => startWith(context, store, pace),
   };
   const take = steps[step];
-  if (take === undefined) throw new AgentError({ code: 'upgrade.format', exit: 'usage', message: `unknown step ${step}` });
+  if (take === undefined)
+    throw new AgentError({ code: 'upgrade.format', exit: 'usage', message: `unknown step ${step}` });
   printResult(context, { json: true }, { result: await take() }, String);
 }
 
@@ -40,7 +58,11 @@ export async function upgradeReceive(context: Context, _: Options, [step = '', t
 export async function takeIndex({ paths }: Node, file: string, signed: Signed): Promise<Store> {
   const { withoutSlots } = await runningImage(paths);
   if (withoutSlots !== undefined)
-    throw new AgentError({ code: 'upgrade.refused', exit: 'notDone', message: `this node takes no bundle: ${withoutSlots}` });
+    throw new AgentError({
+      code: 'upgrade.refused',
+      exit: 'notDone',
+      message: `this node takes no bundle: ${withoutSlots}`,
+    });
   const store = storeOf(paths, await digestOfIndex(file));
   await verifyRelease(paths, 'image', signed, store.bundle);
   await putIndex(store, signed, fileStream.piecesOf(file));
@@ -57,7 +79,8 @@ export async function findMissing({ paths }: Node, store: Store): Promise<string
 export async function takeChunks(store: Store, file: string): Promise<void> {
   const wanted = new Set(await Array.fromAsync(stillMissing(store)));
   for await (const record of recordsIn(fileStream.piecesOf(file)))
-    if (wanted.has(nameOf(record)) && !(await putRecord(store, record))) throw damaged('a chunk does not match its digest');
+    if (wanted.has(nameOf(record)) && !(await putRecord(store, record)))
+      throw damaged('a chunk does not match its digest');
 }
 
 export async function startWith(context: Node, store: Store, pace: Pace): Promise<Done> {

@@ -23,24 +23,36 @@ export function checkText({ build, nodes, warnings }: Check): string {
   });
   return [
     `image ${build}`,
-    ...[...groups].map(([text, those]) => `  ${firstFew(those.map(({ name }) => name), 8)}: ${text}`),
+    ...[...groups].map(
+      ([text, those]) =>
+        `  ${firstFew(
+          those.map(({ name }) => name),
+          8,
+        )}: ${text}`,
+    ),
     ...warnings.map((it) => `warning: ${it}`),
   ].join('\n');
 }
 
 export function isNeeded({ nodes }: Check): boolean {
-  return nodes.some(({ state, leftOut }) => state === 'off' || (state === 'checked' && leftOut === undefined));
+  return nodes.some(
+    ({ state, leftOut }) => state === 'off' || (state === 'checked' && leftOut === undefined),
+  );
 }
 
 /** Why the upgrade must not start. */
 export function objectionTo(check: Check, flags: StartFlags): Omit<Problem, 'exit'> | undefined {
   const evidence = checkText(check);
   const refusing = check.nodes.filter(({ refusals }) => refusals.length > 0);
-  const fits = check.nodes.some(({ state, leftOut }) => state === 'current' || (state === 'checked' && !leftOut));
+  const fits = check.nodes.some(
+    ({ state, leftOut }) => state === 'current' || (state === 'checked' && !leftOut),
+  );
   if (refusing.length > 0 || !fits) {
     return {
       code: 'upgrade.refused',
-      message: fits ? `${count(refusing.length, 'node')} cannot take this bundle` : 'no node takes this bundle',
+      message: fits
+        ? `${count(refusing.length, 'node')} cannot take this bundle`
+        : 'no node takes this bundle',
       evidence,
       fix: `build a bundle that fits${fits ? ', or leave nodes out with --skip' : ''}; see docs/guides/upgrade.md`,
     };
@@ -64,7 +76,15 @@ export function statusText({ upgrade, waitsFor, nodes }: UpgradeView): string {
   const groups = Map.groupBy(nodes, ({ image, step, detail }) => [image, step, detail].join('\n'));
   const rows = [...groups.values()].map((those) => {
     const { image, step, detail = MEANINGS[step ?? ''] ?? '' } = those[0] ?? {};
-    return [firstFew(those.map(({ name }) => name), 3), image, step, detail];
+    return [
+      firstFew(
+        those.map(({ name }) => name),
+        3,
+      ),
+      image,
+      step,
+      detail,
+    ];
   });
   const lines = table(['NODES', 'IMAGE', 'STEP', 'DETAIL'], rows);
   if (upgrade === undefined) return ['this cluster has had no upgrade', '', ...lines].join('\n');
@@ -84,5 +104,7 @@ function fixOf(state: string, nodes: UpgradeView['nodes']): string | undefined {
   if (state === 'stopped')
     return 'see journalctl --boot=-1 on that node. Then roll out a corrected image, or run node-agent upgrade resume, skip NODE or rollback';
   const slow = nodes.find(({ step = '' }) => ['draining', 'blocked', 'silent'].includes(step));
-  return state === 'running' && slow ? `wait, or continue without it: node-agent upgrade skip ${printable(slow.name)}` : undefined;
+  return state === 'running' && slow
+    ? `wait, or continue without it: node-agent upgrade skip ${printable(slow.name)}`
+    : undefined;
 }

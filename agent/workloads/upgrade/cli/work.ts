@@ -20,6 +20,7 @@ export async function upgradeWork(
   if (step === 'gather') return await gatherChunks(store, root, { device, map });
   await addStoredChunks(store, device);
   // What is read back must come from the disk.
-  if (file.startsWith('/dev/')) await programs.runOk(['blockdev', '--flushbufs', file], { timeoutMs: 600_000 });
+  if (file.startsWith('/dev/'))
+    await programs.runOk(['blockdev', '--flushbufs', file], { timeoutMs: 600_000 });
   verifySlot({ device, map });
 }

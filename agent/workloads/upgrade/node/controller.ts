@@ -28,7 +28,11 @@ const AGAIN_MS: Partial<Record<Report['step'], number>> = {
 };
 
 /** @param wakeDriver never throws */
-export function createOwnPart(context: ServiceContext, slots: Slots, wakeDriver: () => Promise<unknown>): OwnPart {
+export function createOwnPart(
+  context: ServiceContext,
+  slots: Slots,
+  wakeDriver: () => Promise<unknown>,
+): OwnPart {
   const stop = new AbortController();
   let image: RunningImage | undefined;
   let participant: Participant | undefined;
@@ -45,7 +49,9 @@ export function createOwnPart(context: ServiceContext, slots: Slots, wakeDriver:
     async report() {
       const isBusy = standing().step === 'staged' && (await jobsWithProcesses()).length > 0;
       const me = selfIn(context)?.identity.id;
-      const servesKubernetes = context.get('workloads')?.some(({ name, state }) => name === 'k3s-server' && state !== 'unwanted');
+      const servesKubernetes = context
+        .get('workloads')
+        ?.some(({ name, state }) => name === 'k3s-server' && state !== 'unwanted');
       return {
         ...{ ...standing(), isBusy, image: image?.build ?? 'unknown' },
         isHealthy: isInQuorum(context) && !['restarting', 'trial'].includes(standing().step),
@@ -57,15 +63,22 @@ export function createOwnPart(context: ServiceContext, slots: Slots, wakeDriver:
       image ??= await runningImage(context.paths);
       const me = selfIn(view)?.identity.id;
       if (me === undefined) return {};
-      participant ??= new Participant(realMachine(context, slots, image, me, stop.signal), await readJournal(context.paths));
+      participant ??= new Participant(
+        realMachine(context, slots, image, me, stop.signal),
+        await readJournal(context.paths),
+      );
       const [current, before] = [upgradeIn(view), standing()];
       if (current?.revision !== before.revision || clock.monotonicMs() >= dueMs) {
         await participant.pass(current);
         const { step, detail, run } = standing();
         dueMs = clock.monotonicMs() + (AGAIN_MS[step] ?? Number.POSITIVE_INFINITY);
-        if (step !== before.step || detail !== before.detail) context.log.info(`upgrade: ${step}`, { detail });
+        if (step !== before.step || detail !== before.detail)
+          context.log.info(`upgrade: ${step}`, { detail });
         // After an upgrade the driver sleeps, until a latecomer is ready.
-        const isNews = current?.upgrade.state === 'done' ? ['staged', 'failed'].includes(step) : step !== before.step || run !== before.run;
+        const isNews =
+          current?.upgrade.state === 'done'
+            ? ['staged', 'failed'].includes(step)
+            : step !== before.step || run !== before.run;
         if (current !== undefined && isNews) await wakeDriver();
       }
       return Number.isFinite(dueMs) ? { againMs: Math.max(1, dueMs - clock.monotonicMs()) } : {};

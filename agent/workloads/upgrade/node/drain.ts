@@ -10,10 +10,15 @@ import { SILENT_CONTROLLER, slurmObstacles } from './slurm.ts';
 const OFFERS = 3;
 
 /** @returns a function to call until it returns nothing that it waits for */
-export function createDrain(context: ServiceContext, me: string): (upgrade: Upgrade) => Promise<readonly string[]> {
+export function createDrain(
+  context: ServiceContext,
+  me: string,
+): (upgrade: Upgrade) => Promise<readonly string[]> {
   const offered = new Set<string>();
   return async (upgrade) => {
-    const hasSlurm = context.get('workloads')?.some(({ name, state }) => name === 'slurm-node' && state !== 'unwanted');
+    const hasSlurm = context
+      .get('workloads')
+      ?.some(({ name, state }) => name === 'slurm-node' && state !== 'unwanted');
     const holders = context.get('registry')?.holders ?? [];
     // A draining node takes no role, and this may be the only one that can.
     if (hasSlurm && !holders.some(({ role }) => role === CONTROLLER)) return [SILENT_CONTROLLER];

@@ -14,7 +14,12 @@ const ANSWER_MS = 30_000;
 
 export function isInQuorum({ get }: Pick<View, 'get'>): boolean {
   const { quorum = false, place, timers } = get('consensus') ?? {};
-  return quorum && get('mesh')?.ready === true && get('registry') !== undefined && (place !== 'voter' || timers !== undefined);
+  return (
+    quorum &&
+    get('mesh')?.ready === true &&
+    get('registry') !== undefined &&
+    (place !== 'voter' || timers !== undefined)
+  );
 }
 
 export async function whatWorks(node: Node): Promise<string[]> {
@@ -28,7 +33,10 @@ export async function whatWorks(node: Node): Promise<string[]> {
 }
 
 /** A workload that the new image or its settings omit is not missed. */
-export async function judgeGate(node: Node, expected: readonly string[]): Promise<{ unmet: string[]; isSystemUp: boolean }> {
+export async function judgeGate(
+  node: Node,
+  expected: readonly string[],
+): Promise<{ unmet: string[]; isSystemUp: boolean }> {
   const workloads = node.get('workloads');
   const found = [...(await systemFacts(node)), ...(isInQuorum(node) && workloads ? [QUORUM] : [])];
   const ofSystem = expected.filter((it) => it !== JOBS && !it.startsWith(WORKLOAD) && !found.includes(it));

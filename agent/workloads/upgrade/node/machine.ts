@@ -21,7 +21,13 @@ import { createStage } from './stage.ts';
 /** systemd ends any shutdown after 30 minutes. */
 const SHUTDOWN_MS = 35 * 60_000;
 
-export function realMachine(context: ServiceContext, slots: Slots, image: RunningImage, me: string, signal: AbortSignal): Machine {
+export function realMachine(
+  context: ServiceContext,
+  slots: Slots,
+  image: RunningImage,
+  me: string,
+  signal: AbortSignal,
+): Machine {
   const { paths, get, etcd } = context;
   const armedAt = path.join(paths.run, 'upgrade-armed');
   return {
@@ -37,7 +43,8 @@ export function realMachine(context: ServiceContext, slots: Slots, image: Runnin
     async mayRestart() {
       const read = await etcd.range(KEYS.kept(UPGRADE)).catch((error) => expected(error, 'etcd.'));
       const upgrade = parseUpgrade(context, read?.kvs[0]?.value);
-      if (upgrade?.state !== 'running' || !upgrade.restarting.includes(me) || upgrade.skipped.includes(me)) return false;
+      if (upgrade?.state !== 'running' || !upgrade.restarting.includes(me) || upgrade.skipped.includes(me))
+        return false;
       const voters = get('consensus')?.voters ?? [];
       const alive = context.members().filter(({ id, status }) => status === 'alive' && voters.includes(id));
       return !voters.includes(me) || mayRestart(voters.length, voters.length - alive.length);

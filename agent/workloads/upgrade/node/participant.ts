@@ -15,7 +15,11 @@ export interface Machine {
    * @param forget called before the idle slot is overwritten
    * @returns the serial, once the slot is verified
    */
-  stage(upgrade: Upgrade, forget: () => Promise<void>, tell: (detail: string) => void): Promise<number | Progress>;
+  stage(
+    upgrade: Upgrade,
+    forget: () => Promise<void>,
+    tell: (detail: string) => void,
+  ): Promise<number | Progress>;
   /** @returns what it waits for */
   drain(upgrade: Upgrade): Promise<readonly string[]>;
   baseline(): Promise<Pick<Trial, 'expected' | 'keptRoles'>>;
@@ -24,7 +28,9 @@ export interface Machine {
   arm(trialSeconds: number): Promise<void>;
   /** `arm` was called lately, in this boot. */
   isArmed(): Promise<boolean>;
-  gate(expected: readonly string[]): Promise<{ readonly unmet: readonly string[]; readonly isSystemUp: boolean }>;
+  gate(
+    expected: readonly string[],
+  ): Promise<{ readonly unmet: readonly string[]; readonly isSystemUp: boolean }>;
   commit(serial: number | undefined): Promise<void>;
 }
 
@@ -145,5 +151,7 @@ export class Participant {
 
 function causeOf({ unmet }: Trial): string {
   if (unmet === undefined) return 'the new one never started its agent (kernel panic, hang or power cut)';
-  return unmet.length === 0 ? 'it restarted before the new one was kept' : `the new one lacked ${firstFew(unmet)}`;
+  return unmet.length === 0
+    ? 'it restarted before the new one was kept'
+    : `the new one lacked ${firstFew(unmet)}`;
 }

@@ -17,7 +17,9 @@ function runsSlurmd({ get }: Node): boolean {
 export async function canRunJobs(node: Node): Promise<boolean | undefined> {
   if (!runsSlurmd(node)) return undefined;
   const flags = await flagsOf(node);
-  const isAccepted = flags?.every((flag) => !['DOWN', 'NOT_RESPONDING', 'INVALID_REG', 'UNKNOWN'].includes(flag));
+  const isAccepted = flags?.every(
+    (flag) => !['DOWN', 'NOT_RESPONDING', 'INVALID_REG', 'UNKNOWN'].includes(flag),
+  );
   return isAccepted === true && /^Slurmd PID/m.test((await ask('scontrol', 'show', 'slurmd')) ?? '');
 }
 
@@ -25,8 +27,15 @@ export async function canRunJobs(node: Node): Promise<boolean | undefined> {
 export async function slurmObstacles(node: Node): Promise<string[]> {
   const flags = await flagsOf(node);
   if (!flags?.includes('DRAIN')) return [SILENT_CONTROLLER];
-  if (flags.some((flag) => ['ALLOCATED', 'MIXED', 'COMPLETING'].includes(flag))) return ['a job that is ending'];
-  const listed = await ask('squeue', '--all', '--noheader', '--states=RUNNING', '--Format=JobID:30,BatchFlag:4,AllocNodes:80');
+  if (flags.some((flag) => ['ALLOCATED', 'MIXED', 'COMPLETING'].includes(flag)))
+    return ['a job that is ending'];
+  const listed = await ask(
+    'squeue',
+    '--all',
+    '--noheader',
+    '--states=RUNNING',
+    '--Format=JobID:30,BatchFlag:4,AllocNodes:80',
+  );
   if (listed === undefined) return [SILENT_CONTROLLER];
   const here = [ownCardOf(node)?.name, node.get('mesh')?.address];
   return [...listed.matchAll(/^(\d+) +0 +(\S+)/gm)].flatMap(([, job, from = '']) =>

@@ -3,7 +3,14 @@ import { expected } from '../../../base/errors.ts';
 import { clock, files } from '../../../base/host.ts';
 import { fitOf, parseInspection } from '../../../node/slots/fit.ts';
 import type { Slots } from '../../../node/slots/slots.ts';
-import { removeOtherStores, type Store, stillMissing, storeOf, type Verified, verifyStore } from '../../../node/slots/store.ts';
+import {
+  removeOtherStores,
+  type Store,
+  stillMissing,
+  storeOf,
+  type Verified,
+  verifyStore,
+} from '../../../node/slots/store.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
 import type { Progress, Upgrade } from '../record.ts';
 import type { Machine } from './participant.ts';
@@ -23,18 +30,26 @@ const PATIENCE_MS = 10 * 60_000;
 
 export function createStage({ context, slots, me, imageId, signal }: Staging): Machine['stage'] {
   /** Between two calls of one run. */
-  let begun: { run: string; sinceMs: number; slot?: { device: string; serial: number }; leftOut?: string } | undefined;
+  let begun:
+    | { run: string; sinceMs: number; slot?: { device: string; serial: number }; leftOut?: string }
+    | undefined;
 
   const peersOf = ({ source }: Upgrade): string[] => {
-    const alive = context.members().flatMap(({ id, status }) => (status === 'alive' && id !== me ? [id] : []));
+    const alive = context
+      .members()
+      .flatMap(({ id, status }) => (status === 'alive' && id !== me ? [id] : []));
     const drawn = alive.map((id) => ({ id, lot: Math.random() })).sort((a, b) => a.lot - b.lot);
-    return [...new Set([...drawn.slice(0, PEERS).map(({ id }) => id), ...alive.filter((id) => id === source)])];
+    return [
+      ...new Set([...drawn.slice(0, PEERS).map(({ id }) => id), ...alive.filter((id) => id === source)]),
+    ];
   };
 
   const indexOf = async (upgrade: Upgrade, store: Store): Promise<Verified | undefined> => {
     // The same bundle may have been signed again since.
     const own = (): Promise<Verified | undefined> =>
-      verifyStore(context.paths, store).catch((error) => expected(error, 'upgrade.damaged', 'release.', 'file.unreadable'));
+      verifyStore(context.paths, store).catch((error) =>
+        expected(error, 'upgrade.damaged', 'release.', 'file.unreadable'),
+      );
     let found = await own();
     for (const peer of peersOf(upgrade))
       if (found === undefined && (await fetchIndex(context, peer, store, signal))) found = await own();
@@ -86,6 +101,7 @@ function withoutSupplier(sinceMs: number): Progress {
     ? { step: 'staging', detail: 'waiting for a node that has the bundle' }
     : {
         step: 'blocked',
-        detail: 'no reachable node has all of the bundle; fix: run clusteros-build rollout upgrade BUNDLE --only THIS_NODE',
+        detail:
+          'no reachable node has all of the bundle; fix: run clusteros-build rollout upgrade BUNDLE again',
       };
 }

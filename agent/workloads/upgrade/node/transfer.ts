@@ -9,7 +9,17 @@ import { verifyRelease } from '../../../node/release/trust.ts';
 import { digest, LONGEST_RECORD, nameOf, recordsIn } from '../../../node/slots/bundle.ts';
 import { LARGEST_INDEX } from '../../../node/slots/index-file.ts';
 import type { Slots } from '../../../node/slots/slots.ts';
-import { digestsIn, putIndex, putRecord, readSigned, type Store, signedSchema, stillMissing, storedChunk, storeOf } from '../../../node/slots/store.ts';
+import {
+  digestsIn,
+  putIndex,
+  putRecord,
+  readSigned,
+  type Store,
+  signedSchema,
+  stillMissing,
+  storedChunk,
+  storeOf,
+} from '../../../node/slots/store.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
 
 type Peering = Pick<ServiceContext, 'channel' | 'paths' | 'get' | 'log'>;
@@ -74,8 +84,19 @@ export function offerBundles({ channel, paths, log }: Peering, slots: Pick<Slots
 }
 
 /** @returns false when that node does not supply it now @throws AgentError `release.*`, `disk.full` */
-export async function fetchIndex(context: Peering, peer: string, store: Store, signal: AbortSignal): Promise<boolean> {
-  const request = { kind: INDEX, body: { bundle: store.bundle }, pieceMs: ANSWER_MS, mostBytes: LARGEST_INDEX, signal };
+export async function fetchIndex(
+  context: Peering,
+  peer: string,
+  store: Store,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const request = {
+    kind: INDEX,
+    body: { bundle: store.bundle },
+    pieceMs: ANSWER_MS,
+    mostBytes: LARGEST_INDEX,
+    signal,
+  };
   const fetched = receiveFile(context.channel, nodesOf(context), peer, request, async (answer, pieces) => {
     const signed = signedSchema.safeParse(answer).data;
     if (signed === undefined) return false;
@@ -87,7 +108,12 @@ export async function fetchIndex(context: Peering, peer: string, store: Store, s
 }
 
 /** Take what that node has of the missing chunks. @returns the bytes that arrived @throws AgentError `disk.full` */
-export async function fetchChunks(context: Peering, peer: string, store: Store, signal: AbortSignal): Promise<number> {
+export async function fetchChunks(
+  context: Peering,
+  peer: string,
+  store: Store,
+  signal: AbortSignal,
+): Promise<number> {
   let bytes = 0;
   try {
     const target = targetOf(nodesOf(context), peer);
