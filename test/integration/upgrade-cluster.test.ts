@@ -1,5 +1,6 @@
 // needs: images, cpu 2, memory 8 GiB, deadlines, heavy
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { eventually, eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
@@ -83,9 +84,8 @@ test("three machines of e3b34e43 go to today's image and back, and each job runs
     ];
     const before = await eventually('all know the account', facts, SLOWLY);
     // Nothing may depend on the seed again.
-    for (const { qmp } of machines)
-      for (const { qdev, removable } of await qmp.execute('query-block'))
-        if (removable) await qmp.execute('eject', { id: qdev, force: true });
+    for (const { spec } of machines)
+      writeFileSync(spec.disks.at(-1).file, Buffer.alloc(65_536), { flag: 'r+' });
     const endJobs = streamJobs(machines);
 
     console.log((await lab.rollOut(bundle, '--check')).stdout);

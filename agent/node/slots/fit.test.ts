@@ -9,7 +9,13 @@ const PACKAGES = {
   k3s: 'v1.34.3+k3s1',
   libc6: '2.41-12',
 };
-const IMAGE = { id: 'debian-13-amd64-bb', variant: 'metal', packages: PACKAGES, map: { size: 2 ** 31 } };
+const IMAGE = {
+  id: 'debian-13-amd64-bb',
+  epoch: 1e9,
+  variant: 'metal',
+  packages: PACKAGES,
+  map: { size: 2 ** 31 },
+};
 
 function fit(image, ...more) {
   const packages = Object.entries(PACKAGES).map((it) => `package ${it.join(' ')}`);
@@ -55,6 +61,10 @@ test('another base or architecture, and a root larger than the slot, are refused
 
 test('a node of the other variant is left out, with the target that it needs', () => {
   assert.match(fit({}, 'variant virtual').leftOut, /target upgrade-qcow2$/);
+});
+
+test('a bundle with older packages than the running image is a loss', () => {
+  assert.match(fit({}, 'epoch 1000000001').losses.join(), /^all updates after 2001-09-09/);
 });
 
 test('packages installed by hand, local files and a dropped engine are losses', () => {

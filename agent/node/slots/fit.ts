@@ -8,6 +8,7 @@ export const inspectionSchema = z.object({
   /** As in image.json: `debian-13-amd64-0123456789ab`. */
   id: z.string(),
   variant: z.string(),
+  epoch: z.number(),
   /** 0 without a second slot. */
   slotBytes: z.number(),
   /** Of the packages in {@link ENGINES}. */
@@ -49,6 +50,7 @@ export function parseInspection(id: string, text: string): Inspection {
   return {
     id,
     variant: all('variant')[0] ?? '',
+    epoch: Number(all('epoch')[0] ?? 0),
     slotBytes: Number(all('slot')[0] ?? 0),
     engines: Object.fromEntries(versions.filter(([name]) => Object.hasOwn(ENGINES, name))),
     byHand: Object.fromEntries(versions.filter(([name]) => changed.has(name)).slice(0, 4 * MOST_LISTED)),
@@ -65,7 +67,9 @@ export function fitOf(node: Inspection, image: Header): Fit {
     refusals.push(
       `the new root needs ${mib(image.map.size)} MiB, and the slot has ${mib(node.slotBytes)} MiB`,
     );
-  const losses: string[] = [];
+  const date = new Date(image.epoch * 1000).toISOString().slice(0, 10);
+  const losses =
+    node.epoch > image.epoch ? [`all updates after ${date}: the bundle is older than its image`] : [];
   for (const [name, now] of Object.entries(node.engines)) {
     const next = image.packages[name];
     if (next === undefined) losses.push(`${ENGINES[name]}, which the new image lacks`);

@@ -5,11 +5,12 @@
 import * as path from 'node:path';
 import * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
+import { readPlain, writePlain } from '../../base/host/plain-files.ts';
 import { fileStream, files, folders } from '../../base/host.ts';
 import { readRecord } from '../../base/own-record.ts';
 import type { Paths } from '../../base/paths.ts';
 import { verifyRelease } from '../release/trust.ts';
-import { contentOf, damaged, type Header, LONGEST_RECORD, nameOf } from './bundle.ts';
+import { contentOf, damaged, type Header, nameOf } from './bundle.ts';
 import { digestOfIndex, readHeader } from './index-file.ts';
 
 export const LONGEST_SIGNED = 16 * 1024;
@@ -78,8 +79,9 @@ export async function verifyStore(paths: Pick<Paths, 'state' | 'config'>, store:
 /** @returns false for a damaged one @throws AgentError `disk.full` */
 export async function putRecord(store: Store, record: Buffer): Promise<boolean> {
   if (contentOf(record) === undefined) return false;
-  await needReserve(store);
-  await files.writeVolatile(path.join(store.chunks, nameOf(record)), record, 0o600);
+  // One digest in 16 starts so: about every half MiB.
+  if (record.readUInt8() < 16) await needReserve(store);
+  await writePlain(path.join(store.chunks, nameOf(record)), record);
   return true;
 }
 
@@ -90,7 +92,7 @@ export async function storedChunk(
 ): Promise<{ readonly record: Buffer; readonly bytes: Buffer } | undefined> {
   if (!hasChunk(store, sha256)) return undefined;
   const file = path.join(store.chunks, sha256);
-  const record = (await files.readLimited(file, LONGEST_RECORD))?.bytes;
+  const record = await readPlain(file);
   const bytes = record && nameOf(record) === sha256 ? contentOf(record) : undefined;
   if (record !== undefined && bytes !== undefined) return { record, bytes };
   await files.remove(file);

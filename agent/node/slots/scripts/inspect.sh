@@ -8,6 +8,7 @@ case $([ -z "$slot" ] || blkid -p -o value -s PART_ENTRY_NAME "$slot") in
 root-[ab]) echo "slot $(blockdev --getsize64 "$slot")" ;;
 esac
 if [ -d /usr/lib/clusteros/boot ]; then echo variant metal; else echo variant virtual; fi
+stat -c 'epoch %Y' /etc/clusteros/image.json
 dpkg-query --show --showformat='${db:Status-Status} ${Package} ${Version}\n' | sed -n 's/^installed/package/p'
 k3s=/usr/lib/clusteros/k3s/version.json
 [ ! -e $k3s ] || echo "package k3s $(cut -d '"' -f 4 $k3s)"

@@ -5,9 +5,10 @@
 # local_files ROOT: of the paths on the standard input. Relative names, each ended by a zero byte.
 local_files() (
   cd "$1" || exit
-  while IFS= read -r place; do
-    [ ! -e "./$place" ] && [ ! -L "./$place" ] || find "./$place" -xdev \( -type f -o -type l \) -printf '%C@ %p\0'
-  done | sed -z -E '/^[0-9]+(\.0*)? /d; s/^[^ ]* \.\///' | sort -z -u
+  # Other file systems stay where they are.
+  sed 's,^,./,' | xargs -d '\n' stat -c '%d %n' 2>/dev/null | sed -n "s/^$(stat -c %d .) //p" | tr '\n' '\0' |
+    find -files0-from - -xdev \( -type f -o -type l \) -printf '%C@ %p\0' |
+    sed -z -E '/^[0-9]+(\.0*)? /d; s/^[^ ]* \.\///' | sort -z -u
 )
 
 # kept_places ROOT
