@@ -85,7 +85,14 @@ test('an error is text on stderr, and with --json one document on stdout', async
 test('init writes a definition and a private key, and makes git ignore the key', async (t) => {
   const folder = path.join(await freshFolder(t), 'My Lab');
   assert.equal((await runCli('init', folder)).code, 0);
-  assert.deepEqual((await readdir(folder)).sort(), ['.gitignore', 'cluster.key', 'cluster.yaml', 'seed.img']);
+  assert.deepEqual((await readdir(folder)).sort(), [
+    '.gitignore',
+    'cluster.key',
+    'cluster.yaml',
+    'release.key',
+    'release.pub',
+    'seed.img',
+  ]);
   assert.equal((await stat(path.join(folder, 'seed.img'))).mode & 0o777, 0o600);
   const key = path.join(folder, 'cluster.key');
   assert.equal((await stat(key)).mode & 0o777, 0o600);
@@ -122,7 +129,7 @@ test('init leaves nothing if it cannot write everything', async (t) => {
   await rm(path.join(half, '.gitignore'));
   await rm(path.join(half, 'cluster.key'));
   await rm(path.join(half, 'cluster.yaml'));
-  await rm(path.join(half, 'seed.img'));
+  for (const name of ['seed.img', 'release.key', 'release.pub']) await rm(path.join(half, name));
   await mkdir(path.join(half, '.gitignore'));
   assert.equal((await runCli('init', half)).code, EXIT_CODES.storage.code);
   assert.deepEqual(await readdir(half), ['.gitignore']);

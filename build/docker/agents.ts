@@ -34,7 +34,13 @@ const statusSchema = z.looseObject({
     .array(z.looseObject({ name: z.string(), status: z.string(), meshAddress: z.string().optional() }))
     .default([]),
   roles: z
-    .array(z.looseObject({ role: z.string(), numbers: z.record(z.string(), z.number()).optional() }))
+    .array(
+      z.looseObject({
+        role: z.string(),
+        holder: z.string().optional(),
+        numbers: z.record(z.string(), z.number()).optional(),
+      }),
+    )
     .optional(),
   workloads: z
     .array(z.looseObject({ name: z.string(), state: z.string(), reason: z.string().optional() }))

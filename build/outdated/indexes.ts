@@ -14,7 +14,7 @@ import { requireKeyring } from '../rootfs/packages.ts';
 import type { Package } from './installed.ts';
 import { type Comparison, comparisonIn } from './policy.ts';
 
-export interface Indexes {
+interface Indexes {
   /** Of the newest suite, in seconds since 1970. */
   readonly date: number;
   /** One call at a time. */

@@ -101,7 +101,7 @@ test('outdated compares a manifest with a signed archive', async (t) => {
 
   const skip =
     process.getuid?.() === 0 ? depth('outdated asks three hosts over SSH', 1) : 'the hosts need root';
-  await t.test('nodes are asked over SSH, and one that is off is reported', { skip }, async (inner) => {
+  await t.test('nodes answer over SSH, and one that is off is reported', { skip }, async (inner) => {
     await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', `${folder}/id`]);
     const machines = [];
     for (const [name, version] of Object.entries({ behind: '1.9', current: '1.10', off: '1' })) {

@@ -166,7 +166,7 @@ test("a quick cluster of e3b34e43 takes today's image under jobs, and loses noth
   await stream;
   await t.test('each job ran once, and each node is still itself', async () => {
     await onAll(`ln -s ${LEDGER} /var/tmp/ledger`);
-    t.diagnostic(`${accepted.length} jobs`);
+    t.diagnostic(`${accepted.length} jobs, the last with the id ${accepted.at(-1)?.job}`);
     assert.ok(accepted.length >= 10);
     await eachRanOnce(machines, accepted, first);
     assert.deepEqual(await onAll(SELF), selves);

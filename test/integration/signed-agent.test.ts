@@ -77,7 +77,7 @@ test('a node of e3b34e43 pins the release key, and then verifies each agent', { 
     assert.equal((await node.exec(['test', '-e', '/run/it-ran'])).code, 1);
   });
 
-  await t.test('another key is refused until the node is told to trust it', async () => {
+  await t.test('another key is refused until release trust --replace', async () => {
     const line = await newKey('next.key');
     assert.equal(await outcome(), 'release.foreign');
     await node.must(['node-agent', 'release', 'trust', line, '--replace']);

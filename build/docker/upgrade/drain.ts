@@ -37,7 +37,10 @@ export async function drain(engine: Engine, node: Node): Promise<string | undefi
 export async function resume(engine: Engine, node: Node): Promise<string | undefined> {
   const state = await slurmState(engine, node);
   if (typeof state !== 'object') return state;
-  return state.reason?.startsWith(REASON) ? update(engine, node, 'state=resume') : undefined;
+  // SLURM keeps the reason of a node that was resumed while it ran a job.
+  return state.flags.includes('DRAIN') && state.reason?.startsWith(REASON)
+    ? update(engine, node, 'state=resume')
+    : undefined;
 }
 
 /** Whether the node could take jobs, were it not drained. */
@@ -68,5 +71,5 @@ function on(engine: Engine, { container }: Node, ...argv: string[]): Promise<Run
 function failureOf({ exitCode, stdout, stderr }: RunResult): string | undefined {
   return exitCode === 0
     ? undefined
-    : `SLURM did not answer: ${`${stderr}${stdout}`.trim().split('\n')[0] || 'timeout'}`;
+    : `a SLURM command failed: ${`${stderr}${stdout}`.trim().split('\n')[0] || 'timeout'}`;
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { makeSandbox } from '../../../agent/testing/sandbox.ts';
 import type { AgentStatus } from '../agents.ts';
 import { alone } from './guards.ts';
-import { inUpgradeOrder, seriesChanges, unhealthy } from './plan.ts';
+import { inUpgradeOrder, seriesChanges, unhealthy, usesSlurm } from './plan.ts';
 
 const NODES = ['a', 'b', 'c', 'd'].map((name) => ({ name, status: 'alive' }));
 const VOTING = { place: 'voter', quorum: true, leader: 'a', voters: ['a', 'b', 'c'] };
@@ -58,4 +58,12 @@ test('a second upgrade is refused while one runs, but not after one was killed',
     ),
   );
   assert.equal(await alone(folder, async () => 'ran'), 'ran');
+});
+
+test('a node whose slurmd is waiting is drained too, and one where it is off is not', () => {
+  const roles = [{ role: 'slurm-controller', holder: 'd' }];
+  const uses = (state: string): boolean =>
+    usesSlurm(agents({ roles, workloads: [{ name: 'slurm-node', state }] }), 'd');
+  assert.deepEqual(['waiting', 'off'].map(uses), [true, false]);
+  assert.equal(usesSlurm(agents({}), 'd'), false);
 });

@@ -34,12 +34,23 @@ function withoutDrain(agent: AgentStatus): AgentStatus {
   return { ...agent, conditions, state: isOnlyDrained ? 'ready' : agent.state };
 }
 
-export function usesSlurm(agents: Agents): boolean {
-  return [...agents.values()].some(
-    (agent) =>
-      typeof agent !== 'string' &&
-      agent.workloads?.some(({ name, state }) => name === 'slurm-node' && state === 'running'),
+/** Whether a node takes jobs. Its own workload may be waiting for a moment, so the whole cluster is the witness. */
+export function usesSlurm(agents: Agents, node: string): boolean {
+  const slurmdOf = (agent: AgentStatus | string | undefined): string | undefined =>
+    typeof agent === 'object' ? agent.workloads?.find(({ name }) => name === 'slurm-node')?.state : undefined;
+  return (
+    slurmdOf(agents.get(node)) !== 'off' &&
+    [...agents].some(
+      ([name, agent]) =>
+        slurmdOf(agent) === 'running' || rolesHeldBy(agents, name).includes('slurm-controller'),
+    )
   );
+}
+
+export function rolesHeldBy(agents: Agents, node: string): string[] {
+  const agent = agents.get(node);
+  const roles = typeof agent === 'object' ? (agent.roles ?? []) : [];
+  return roles.filter(({ holder }) => holder === node).map(({ role }) => role);
 }
 
 /** @param before lines of `dpkg-query --show` @returns such as `slurmctld 22.05 to 24.11` */

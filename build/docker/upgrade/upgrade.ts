@@ -10,7 +10,7 @@ import { clusterCommand, DEFAULT_SUBNET, MOST_NODES, PREVIOUS } from '../spec.ts
 import { seedFolderOf, stateFolderOf } from '../state.ts';
 import { drain, resume, slurmdFault } from './drain.ts';
 import { assertTakes } from './guards.ts';
-import { type Agents, inUpgradeOrder, unhealthy, usesSlurm } from './plan.ts';
+import { type Agents, inUpgradeOrder, rolesHeldBy, unhealthy, usesSlurm } from './plan.ts';
 import { restoreIdentity, returnToPrevious, setAside, startSuccessor } from './swap.ts';
 
 export interface Upgrade {
@@ -44,11 +44,15 @@ export async function upgradeCluster(upgrade: Upgrade): Promise<string[]> {
     if (nodes.length < 3) say('with fewer than 3 nodes, the cluster has no quorum while its voter restarts');
   }
   await assertHealthy(upgrade);
-  for (const node of nodes) await resumeJobs(upgrade, node);
-  for (const node of inUpgradeOrder(stale, await agentsOf(upgrade))) {
-    await upgradeNode(upgrade, node);
+  const agents = await agentsOf(upgrade);
+  const workers = nodes.filter((node) => usesSlurm(agents, node.name));
+  for (const node of workers) await resumeJobs(upgrade, node);
+  for (const node of inUpgradeOrder(stale, agents)) {
+    await upgradeNode(upgrade, node, workers.includes(node));
     upgraded.push(node.name);
   }
+  // A controller that did not stop cleanly forgets its last changes.
+  if (stale.length > 0) for (const node of workers) await resumeJobs(upgrade, node);
   return [...new Set(upgraded)];
 }
 
@@ -59,18 +63,21 @@ async function finishInterrupted(upgrade: Upgrade): Promise<string[]> {
     say(`${node.name}: continuing an interrupted upgrade`);
     const successor = (await listNodes(engine, name)).find((each) => each.name === node.name);
     if (successor?.state === 'running') {
-      await onTrial(upgrade, node, usesSlurm(await agentsOf(upgrade)));
+      await onTrial(upgrade, node, usesSlurm(await agentsOf(upgrade), node.name));
       finished.push(node.name);
     } else await returnToPrevious(engine, node.container);
   }
   return finished;
 }
 
-async function upgradeNode(upgrade: Upgrade, node: Made): Promise<void> {
+async function upgradeNode(upgrade: Upgrade, node: Made, hasSlurm: boolean): Promise<void> {
   const { engine, name, image, say } = upgrade;
-  const hasSlurm = usesSlurm(await agentsOf(upgrade));
   try {
+    say(`${node.name}: draining`);
     if (hasSlurm) await awaitJobs(upgrade, node);
+    // The next controller must answer, and know of the drain.
+    if ((await moveRoles(upgrade, node)) && hasSlurm)
+      await awaitJobs({ ...upgrade, jobsMs: Math.max(upgrade.jobsMs, upgrade.limitMs) }, node);
     // Jobs may have taken hours.
     await assertHealthy(upgrade);
     say(`${node.name}: replacing the container`);
@@ -87,8 +94,35 @@ async function upgradeNode(upgrade: Upgrade, node: Made): Promise<void> {
   await onTrial(upgrade, node, hasSlurm, () => startSuccessor(engine, cluster, node, upgrade.scratch));
 }
 
+/** To an upgraded node, if there is one. A role that cannot move there is left to the shutdown. @returns whether it had any */
+async function moveRoles(upgrade: Upgrade, node: Node): Promise<boolean> {
+  const { engine, name, image, say } = upgrade;
+  const others = (await inspectNodes(engine, await listNodes(engine, name))).filter(
+    (each) => each.name !== node.name,
+  );
+  const heir = others.find(({ imageId }) => imageId === image) ?? others[0];
+  if (heir === undefined) return false;
+  const roles = rolesHeldBy(await agentsOf(upgrade), node.name);
+  for (const role of roles) {
+    const { exitCode, stderr } = await engine.try([
+      'exec',
+      node.container,
+      'node-agent',
+      'role',
+      'move',
+      role,
+      heir.name,
+    ]);
+    say(
+      exitCode === 0
+        ? `${node.name}: moved ${role} to ${heir.name}`
+        : `${node.name}: keeps ${role} until its shutdown: ${stderr.split('\n')[0]}`,
+    );
+  }
+  return roles.length > 0;
+}
+
 async function awaitJobs(upgrade: Upgrade, node: Node): Promise<void> {
-  upgrade.say(`${node.name}: draining`);
   const busy = await until(upgrade, upgrade.jobsMs, () => drain(upgrade.engine, node));
   if (busy === undefined) return;
   throw new OperatorError({
@@ -117,7 +151,7 @@ async function onTrial(
     throw await rollBack(upgrade, node, hasSlurm, error);
   }
   await engine.run(['rm', node.container + PREVIOUS]);
-  await resumeJobs(upgrade, node);
+  if (hasSlurm) await resumeJobs(upgrade, node);
   say(`${node.name}: upgraded`);
 }
 
@@ -134,7 +168,7 @@ async function rollBack(
   const evidence = [cause.evidence, log.trim()];
   try {
     await assertHealthy(upgrade, { node, hasSlurm });
-    await resumeJobs(upgrade, node);
+    if (hasSlurm) await resumeJobs(upgrade, node);
   } catch (error) {
     if (signal.aborted || !(error instanceof OperatorError)) throw error;
     evidence.push(`with the old image too, ${error.message}`);
@@ -189,8 +223,6 @@ async function assertHealthy(
 }
 
 async function resumeJobs(upgrade: Upgrade, node: Node): Promise<void> {
-  const own = (await listNodes(upgrade.engine, upgrade.name)).filter(({ name }) => name === node.name);
-  if (!usesSlurm(await askAll(upgrade.engine, own))) return;
   const lack = await until(upgrade, upgrade.limitMs, () => resume(upgrade.engine, node));
   if (lack === undefined) return;
   throw new OperatorError({
