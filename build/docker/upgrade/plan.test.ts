@@ -64,6 +64,6 @@ test('a node whose slurmd is waiting is drained too, and one where it is off is 
   const roles = [{ role: 'slurm-controller', holder: 'd' }];
   const uses = (state: string): boolean =>
     usesSlurm(agents({ roles, workloads: [{ name: 'slurm-node', state }] }), 'd');
-  assert.deepEqual(['waiting', 'off'].map(uses), [true, false]);
+  assert.deepEqual(['waiting', 'unwanted'].map(uses), [true, false]);
   assert.equal(usesSlurm(agents({}), 'd'), false);
 });

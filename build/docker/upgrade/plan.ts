@@ -39,7 +39,7 @@ export function usesSlurm(agents: Agents, node: string): boolean {
   const slurmdOf = (agent: AgentStatus | string | undefined): string | undefined =>
     typeof agent === 'object' ? agent.workloads?.find(({ name }) => name === 'slurm-node')?.state : undefined;
   return (
-    slurmdOf(agents.get(node)) !== 'off' &&
+    slurmdOf(agents.get(node)) !== 'unwanted' &&
     [...agents].some(
       ([name, agent]) =>
         slurmdOf(agent) === 'running' || rolesHeldBy(agents, name).includes('slurm-controller'),
