@@ -19,7 +19,7 @@ const ROOMS = [
   ...wing('node', 'identity seed status release slots installer'),
   // One cluster of many nodes.
   ...wing('cluster', 'engine time etcd genesis gossip timers registry discovery events admission'),
-  ...wing('cluster', 'cluster-key consensus mesh accounts'),
+  ...wing('cluster', 'cluster-key consensus mesh accounts settings'),
   // What runs a workload, without knowing any.
   ...wing('runtime', 'contract roles node-workloads replica core'),
   // Operators.

@@ -4,6 +4,7 @@ import { AgentError, EXIT_CODES } from '../base/errors.ts';
 import { clock, processes } from '../base/host.ts';
 import type { Log } from '../base/log.ts';
 import type { Environment, Paths } from '../base/paths.ts';
+import type { Revision } from '../base/records/settings.ts';
 import type { ServiceManager } from '../base/systemd.ts';
 import { createConfirmations } from '../cluster/accounts/confirmations.ts';
 import { createAccounts } from '../cluster/accounts/controller.ts';
@@ -29,6 +30,7 @@ import { createMesh } from '../cluster/mesh/mesh.ts';
 import { createClusterClient } from '../cluster/registry/client.ts';
 import { createRegistry } from '../cluster/registry/controller.ts';
 import { createKeep } from '../cluster/registry/keep.ts';
+import { createClusterSettings } from '../cluster/settings/controller.ts';
 import { createTime } from '../cluster/time/controller.ts';
 import { createClocks } from '../cluster/timers/clocks.ts';
 import { createTimers } from '../cluster/timers/controller.ts';
@@ -64,6 +66,8 @@ import { createSnapshots } from './snapshot.ts';
 export interface ClusterPart {
   /** What the inputs of the node say now; cheap when nothing changed. */
   takeFacts(facts: Facts): void;
+  /** The revision of the cluster's settings that this node is to run. */
+  settings(): Revision;
   /** The current reasons why this node is not a full member. */
   conditions(): readonly FoundCondition[];
   view(): ClusterView;
@@ -145,6 +149,11 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     ...{ paths, channel: discovery.channel, get: store.get, log },
     client: createClusterClient(ofRoles, callMs),
   });
+  const found = () => engine?.conditions() ?? [];
+  const shared = await createClusterSettings({
+    ...{ state: paths.state, etcd: client, channel: discovery.channel },
+    ...{ events, get: store.get, conditions: found },
+  });
   const nodeWorkloads = installed(NODE_WORKLOADS);
   // Also those that this image lacks: the asker would wait for a node that does not answer.
   const ask = askNodes(discovery.channel, store, NODE_WORKLOADS, paths);
@@ -166,7 +175,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     log,
     view: store,
     ask,
-    isDraining: (): boolean => every.isDraining(),
+    isDraining: (): boolean => every.isDraining() || shared.isBehind(),
     isRestarting: () => stop.reason === RESTART_SIGNAL,
     roles: installed(ROLES),
   });
@@ -230,8 +239,8 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     store,
     events,
     refusals: discovery.refusals.list,
-    notes: services.notes,
-    found: () => engine?.conditions() ?? [],
+    notes: () => [...shared.lines().map((text) => ({ topic: 'settings', text })), ...services.notes()],
+    found,
     halted,
   });
   const controllers = [
@@ -255,6 +264,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     createTime({ paths, isHalted: () => halted() !== undefined }),
     consensus.controller,
     createRegistry({ client, log }),
+    shared.controller,
     createCore({ ...context, etcd: client, keys, events, states, workloads: installed(WORKLOADS) }),
     createRelay(WORKLOADS),
     createFirstAccounts({ ...services, etcd: client, systemAccounts: paths.systemAccounts, log }),
@@ -272,6 +282,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     ...{ ...context, ...services, consensus, keys, departure, joinsChanged, again, self },
     roles: ROLES.map(({ name }) => name),
     now: clock.wallClock,
+    askSettings: shared.ask,
     forceLeave: gossip.evict,
     confirmations: createConfirmations({ channel: discovery.channel, get: store.get, here: accounts }),
     mayChangeOwn: createChangeLimit(clock.monotonicMs),
@@ -284,6 +295,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   engine = runControllers({ controllers, store, log, stop, halted: () => halted() !== undefined, giveUp });
   return {
     takeFacts: (facts) => void store.set('facts', facts),
+    settings: shared.wanted,
     conditions: snapshot.conditions,
     view: snapshot.view,
     api: {

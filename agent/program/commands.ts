@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { CommandSet } from '../interface/cli/command-row.ts';
 import { CLUSTER_COMMANDS, TOOL_COMMANDS } from '../interface/cli/commands.ts';
+import { CONFIG_COMMANDS } from '../interface/cli/config-commands.ts';
 import type { Surroundings } from '../interface/cli/context.ts';
 import { makeProgram } from '../interface/cli/program.ts';
 import { USER_COMMANDS } from '../interface/cli/user-commands.ts';
@@ -27,6 +28,7 @@ const START_COMMANDS: CommandSet = {
 export const COMMANDS: readonly CommandSet[] = [
   START_COMMANDS,
   CLUSTER_COMMANDS,
+  CONFIG_COMMANDS,
   USER_COMMANDS,
   ...WORKLOAD_COMMANDS,
   TOOL_COMMANDS,

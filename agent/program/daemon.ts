@@ -99,10 +99,11 @@ export async function runDaemon({
   let isSkipped = false;
 
   while (!stop.aborted) {
-    const newMark = await offersMark(paths).catch((error: unknown) => String(error));
+    const revision = cluster?.settings();
+    const newMark = `${revision?.id} ${await offersMark(paths).catch((error: unknown) => String(error))}`;
     if (facts === undefined || newMark !== mark || areBroken(facts)) {
       mark = newMark;
-      facts = await readFacts(paths, environment, { mayCreateIdentity, before: facts });
+      facts = await readFacts(paths, environment, { mayCreateIdentity, before: facts, revision });
       mayCreateIdentity &&= !settlesIdentity(facts);
       if (facts.identityCreated) log.info('created a new identity');
       if (facts.settings.settings) log.setLevel(facts.settings.settings.log.level);

@@ -1,5 +1,6 @@
 import { type Route, routeOf } from '../interface/api/routes.ts';
 import { ACCOUNT_OPERATIONS } from '../interface/operations/accounts.ts';
+import { CONFIG_OPERATIONS } from '../interface/operations/config.ts';
 import type { CoreContext } from '../interface/operations/context.ts';
 import { rotateKey } from '../interface/operations/key.ts';
 import { changeLabels } from '../interface/operations/label.ts';
@@ -15,6 +16,7 @@ export const CORE_OPERATIONS: readonly Operation<CoreContext>[] = [
   ...MEMBERSHIP_OPERATIONS,
   ...TOKEN_OPERATIONS,
   changeLabels,
+  ...CONFIG_OPERATIONS,
   ...ACCOUNT_OPERATIONS,
   ...ROLE_OPERATIONS,
   rotateKey,

@@ -1,5 +1,5 @@
 import { checkDocument, keysBelow } from '../../../settings/check.ts';
-import { dotted, type Mistake, mistakesOf } from '../../../settings/mistakes.ts';
+import { dotted, type Mistake, mistakesOf, valueAt } from '../../../settings/mistakes.ts';
 import { readYaml } from '../../../settings/yaml.ts';
 import type { ConfigProblem } from './problems.ts';
 import { settingsSchema } from './settings.ts';
@@ -34,6 +34,18 @@ export function readDocument(name: string, content: Uint8Array | string): Source
   }));
   const raw = problems.length === 0 && 'value' in checked ? (checked.value as RawSettings) : {};
   return { name, raw, problems, place: document.placeOf };
+}
+
+/** The settings of a document without its unknown keys; undefined when it has other mistakes too. */
+export function readKnownPart(content: Uint8Array): RawSettings | undefined {
+  const document = readYaml(content);
+  const check = () => checkDocument(document, settingsSchema, { versioned: true, showFound: false });
+  for (const { path, text } of check().mistakes ?? []) {
+    if (!text.startsWith('unknown key')) return undefined;
+    Reflect.deleteProperty(valueAt(document.value, path.slice(0, -1)) ?? {}, path.at(-1) ?? '');
+  }
+  const checked = check();
+  return 'value' in checked ? (checked.value as RawSettings) : undefined;
 }
 
 /** The mistakes of a tree of settings against the schema, without a place. */

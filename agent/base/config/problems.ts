@@ -25,7 +25,10 @@ export function describeProblem(problem: ConfigProblem): string {
 const MAX_SHOWN = 50;
 
 /** All mistakes in one error. */
-export function configError(problems: readonly ConfigProblem[]): AgentError {
+export function configError(
+  problems: readonly ConfigProblem[],
+  fix = 'correct the lines above; the agent reloads files within seconds, and the environment on restart',
+): AgentError {
   const shown = problems.slice(0, MAX_SHOWN).map(describeProblem);
   if (problems.length > MAX_SHOWN) shown.push(`and ${problems.length - MAX_SHOWN} more`);
   const count = problems.length === 1 ? '1 error' : `${problems.length} errors`;
@@ -34,6 +37,6 @@ export function configError(problems: readonly ConfigProblem[]): AgentError {
     exit: 'usage',
     message: `the settings have ${count}`,
     evidence: shown.join('\n'),
-    fix: 'correct the lines above; the agent reloads files within seconds, and the environment on restart',
+    fix,
   });
 }

@@ -26,7 +26,8 @@ export function resolveSettings(sources: readonly Source[]): Resolved {
   };
 }
 
-function merge(low: RawSettings, high: RawSettings): RawSettings {
+/** Maps are merged key by key; any other value replaces the one below. Pure. */
+export function merge(low: RawSettings, high: RawSettings): RawSettings {
   const result: Record<string, unknown> = { ...low };
   for (const [key, value] of Object.entries(high)) {
     const below = result[key];

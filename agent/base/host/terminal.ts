@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 
@@ -43,4 +44,15 @@ export async function askSecrets(questions: readonly string[]): Promise<string[]
   } finally {
     reader.close();
   }
+}
+
+/**
+ * Give the terminal to an editor until it exits.
+ *
+ * @param editor a command with its options, as `$EDITOR` has it; the system's editor when absent
+ * @returns whether it succeeded
+ */
+export function runEditor(editor: string | undefined, file: string): boolean {
+  const command = editor || '"$(command -v editor || command -v nano || echo vi)"';
+  return spawnSync('/bin/sh', ['-c', `${command} "$1"`, 'sh', file], { stdio: 'inherit' }).status === 0;
 }

@@ -2,6 +2,8 @@
 export const PREFIX = '/clusteros/v1/';
 /** Records of replicated states. Not below the prefix, which every agent copies: they change several times a second. */
 export const STATES = '/clusteros/replica/v1/';
+/** The cluster's settings. Not below the prefix either: they can exceed the size of a value there. */
+const SETTINGS = '/clusteros/settings/v1/';
 
 export const KEYS = {
   node: (id: string) => `${PREFIX}nodes/${id}`,
@@ -51,4 +53,8 @@ export const KEYS = {
   chosenId: (id: number) => `${PREFIX}ids/chosen/${id}`,
   /** Written with each change of an account or a group. */
   accountsChanged: `${PREFIX}ids/changed`,
+  settings: `${SETTINGS}state`,
+  settingsRevision: (number: number) => `${SETTINGS}history/${number}`,
+  /** Written with each change of the settings. It starts with the id of the current revision. */
+  settingsStamp: `${PREFIX}settings/stamp`,
 } as const;

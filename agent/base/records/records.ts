@@ -35,6 +35,7 @@ export const nodeRecord = z.object({
   signed: signedCard,
   registeredAt: moment,
   labels: labelsSchema.optional().catch(undefined),
+  settings: z.record(z.string(), z.string()).optional().catch(undefined),
 });
 
 export const holderRecord = z.object({

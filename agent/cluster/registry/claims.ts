@@ -1,10 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Labels } from '../../base/config/labels.ts';
 import { KEYS } from '../../base/records/keys.ts';
+import { VALUE_LIMIT } from '../../base/records/records.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
 import type { FoundCondition } from '../engine/controller.ts';
 import type { Member } from '../engine/resources.ts';
 import type { Txn } from '../etcd/types.ts';
-import type { Registry } from './registry.ts';
+import type { RegisteredNode, Registry } from './registry.ts';
 
 export interface Desired {
   readonly id: string;
@@ -16,6 +18,7 @@ export interface Desired {
   readonly sequence: number;
   /** Of our settings. */
   readonly labels: Labels;
+  readonly settings?: RegisteredNode['settings'];
 }
 
 export interface Observed {
@@ -42,7 +45,7 @@ export const NAME_GRACE_MS = 60_000;
  * claim, the mesh reads the registry and changes the address. Pure.
  */
 export function planClaims(
-  { id, name, address, signed, sequence, labels }: Desired,
+  { id, name, address, signed, sequence, labels, settings: digests }: Desired,
   { registry, members }: Observed,
   nowMs: number,
   now: Date,
@@ -91,6 +94,9 @@ export function planClaims(
     });
   }
 
+  // A record that is too large would be ignored, and the node with it.
+  const fits = JSON.stringify({ signed, registeredAt: now, labels, settings: digests }).length <= VALUE_LIMIT;
+  const settings = fits ? digests : undefined;
   const stored = registry.nodes.find((node) => node.id === id);
   const newest = stored === undefined ? undefined : sequenceOf(stored.signed);
   if (newest !== undefined && newest > sequence) {
@@ -101,8 +107,15 @@ export function planClaims(
       evidence: `card ${newest} in the registry, card ${sequence} here`,
       endedBy: 'wait; only if this disk was cloned or restored from a backup, run node-agent reset --yes',
     });
-  } else if (stored === undefined || !sameCard(stored.signed, signed) || !sameLabels(stored.labels, labels)) {
-    actions.push(register(id, signed, labels, stored?.registeredAt ?? now.toISOString()));
+  } else if (
+    stored === undefined ||
+    !sameCard(stored.signed, signed) ||
+    !sameLabels(stored.labels, labels) ||
+    !isDeepStrictEqual(stored.settings, settings)
+  ) {
+    actions.push(
+      register({ id, signed, labels, settings, registeredAt: stored?.registeredAt ?? now.toISOString() }),
+    );
   }
   return { actions, conditions };
 }
@@ -148,10 +161,10 @@ function sameLabels(a: Labels = {}, b: Labels): boolean {
   return keys.every((key) => a[key] === b[key]);
 }
 
-function register(id: string, signed: SignedCard, labels: Labels, registeredAt: string): Action {
+function register({ id, signed, labels = {}, settings, registeredAt }: RegisteredNode): Action {
   const { body, signature, mac } = signed;
   const some = Object.keys(labels).length === 0 ? {} : { labels };
-  const value = JSON.stringify({ signed: { body, signature, mac }, registeredAt, ...some });
+  const value = JSON.stringify({ signed: { body, signature, mac }, registeredAt, ...some, settings });
   return {
     what: 'register',
     txn: {

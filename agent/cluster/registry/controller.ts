@@ -1,3 +1,4 @@
+import { digestsOf } from '../../base/config/layers.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
@@ -142,5 +143,13 @@ function desiredOf(view: View): Desired | undefined {
   };
   const { identity, settings } = self;
   const { name, sequence } = card;
-  return { id: identity.id, name, address, signed, sequence, labels: settings.labels };
+  return {
+    id: identity.id,
+    name,
+    address,
+    signed,
+    sequence,
+    labels: settings.labels,
+    settings: digestsOf(settings),
+  };
 }

@@ -89,6 +89,7 @@ interface Found {
   readonly waiting: Waiting[];
   admission?: Registry['admission'] | undefined;
   locksOut?: true;
+  settingsStamp?: string;
   nextId?: number | undefined;
   accountsRevision?: string;
   agreed?: Agreement | undefined;
@@ -191,6 +192,10 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
       if (name === 'state') found.admission = parseValue(admissionRecord, value);
       return name !== 'state' || found.admission !== undefined;
     },
+    settings: (name, { value }) => {
+      if (name === 'stamp') found.settingsStamp = value;
+      return true;
+    },
     waiting: (id, { value }) => {
       const record = parseValue(waitingRecord, value);
       return matches(nodeId, id) && record !== undefined && found.waiting.push({ id, ...record }) > 0;
@@ -206,7 +211,7 @@ function sorted(found: Found): Registry {
   const { nodes, addresses, names, labels, evicted, evictedNames, tokens } = found;
   const { holders, moves, roleReports, kept } = found;
   const { nextId, accountsRevision: revision, users, groups, first } = found;
-  const { agreed, turn, reports, admission, locksOut, waiting } = found;
+  const { agreed, turn, reports, admission, locksOut, waiting, settingsStamp } = found;
   return {
     nodes: nodes.sort(by(({ id }) => id)),
     addresses: Object.fromEntries(addresses.sort(by(([ip]) => ip))),
@@ -218,6 +223,7 @@ function sorted(found: Found): Registry {
       : { evictedNames: Object.fromEntries(evictedNames.sort(by(([id]) => id))) }),
     tokens: tokens.sort(by(({ id }) => id)),
     ...(admission && { admission }),
+    ...(settingsStamp && { settingsStamp }),
     ...(locksOut && { locksOut }),
     ...(waiting.length === 0 ? {} : { waiting: waiting.sort(by(({ id }) => id)) }),
     ...(moves.length === 0 ? {} : { moves: Object.fromEntries(moves.sort(by(([role]) => role))) }),

@@ -30,6 +30,8 @@ export interface Registry {
   readonly kept?: Readonly<Record<string, Kept>>;
   /** What operators changed of the labels in the settings of nodes, by id; absent while it is nothing. */
   readonly labels?: Readonly<Record<string, LabelChanges>>;
+  /** See `KEYS.settingsStamp`; absent before the first change. */
+  readonly settingsStamp?: string;
   /** Absent before the first one. */
   readonly accounts?: Accounts;
   /** Absent before the first report. */
@@ -50,6 +52,8 @@ export interface RegisteredNode {
   readonly registeredAt: string;
   /** Of its settings; absent without any. */
   readonly labels?: Labels | undefined;
+  /** See `digestsOf`; absent for an older agent. */
+  readonly settings?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface Holder {

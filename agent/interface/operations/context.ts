@@ -1,6 +1,7 @@
 import type { Confirmations } from '../../cluster/accounts/confirmations.ts';
 import type { KeyHolder } from '../../cluster/cluster-key/held-keys.ts';
 import type { ConsensusPart } from '../../cluster/consensus/consensus.ts';
+import type { AskReports } from '../../cluster/settings/reports.ts';
 import type { OperationContext } from '../../runtime/contract/operation.ts';
 import type { ServiceHooks } from '../../runtime/contract/service.ts';
 import type { Departure } from './departure.ts';
@@ -13,6 +14,7 @@ export interface CoreContext extends OperationContext, Required<Omit<ServiceHook
   /** The names of all roles, also of those that this image lacks. */
   readonly roles: readonly string[];
   readonly confirmations: Confirmations;
+  readonly askSettings: AskReports;
   /** See `createChangeLimit`. */
   mayChangeOwn(name: string): boolean;
   /** The id of this node. */

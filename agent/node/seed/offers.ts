@@ -20,7 +20,7 @@ import {
 } from './names.ts';
 import { netplanFiles, netplanOffers } from './netplan-result.ts';
 import { otherVolumeOffers, otherVolumesFile } from './other-volumes.ts';
-import { heldSettingsFile } from './store.ts';
+import { heldSettingsFile, inventoryFile, localSettingsFile } from './store.ts';
 import { tokenFile } from './token-file.ts';
 
 /** As the installer moves them. */
@@ -213,6 +213,8 @@ export async function offersMark(paths: Paths): Promise<string> {
     paths.configKey,
     identityFile(paths.state),
     heldSettingsFile(paths.state),
+    inventoryFile(paths.state),
+    localSettingsFile(paths.state),
     keyFile(paths.state),
     tokenFile(paths.state),
   ];

@@ -8,6 +8,16 @@ export function heldSettingsFile(state: string): string {
   return path.join(state, 'node.yaml');
 }
 
+/** What `config set --local` writes: it overrides the cluster's settings. */
+export function localSettingsFile(state: string): string {
+  return path.join(state, 'local-settings.yaml');
+}
+
+/** The labels of the operator's inventory, as a node.yaml. `rollout` writes it. */
+export function inventoryFile(state: string): string {
+  return path.join(state, 'inventory.yaml');
+}
+
 function reportFile(state: string): string {
   return path.join(state, 'seed.json');
 }

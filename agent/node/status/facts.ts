@@ -1,26 +1,21 @@
-import { readDocument } from '../../base/config/document.ts';
-import { keyFromEnvironment, readEnvironment } from '../../base/config/environment.ts';
-import type { ConfigProblem } from '../../base/config/problems.ts';
-import { type Resolved, resolveSettings } from '../../base/config/resolve.ts';
-import type { Settings } from '../../base/config/settings.ts';
+import { keyFromEnvironment } from '../../base/config/environment.ts';
 import { AgentError } from '../../base/errors.ts';
-import { clock, files } from '../../base/host.ts';
+import { clock } from '../../base/host.ts';
 import type { Environment, Paths } from '../../base/paths.ts';
+import type { Revision } from '../../base/records/settings.ts';
 import { readKey } from '../identity/cluster-key.ts';
 import type { Identity } from '../identity/identity.ts';
 import { holdKey, loadKey } from '../identity/key-store.ts';
 import { type RefusedKey, refusedKeyOf } from '../identity/refused-key.ts';
 import { loadRetiredKeys } from '../identity/retired-keys.ts';
 import { ensureIdentity, loadIdentity, prepareState } from '../identity/store.ts';
-import { type Held, judgeOffers, OFFER_LIMIT } from '../seed/judge.ts';
+import { type Held, judgeOffers } from '../seed/judge.ts';
 import { collectOffers } from '../seed/offers.ts';
 import { type SeedItem, updateReport } from '../seed/report.ts';
-import { heldSettingsFile, holdSettings, loadHeldSettings, loadReport, saveReport } from '../seed/store.ts';
+import { holdSettings, loadHeldSettings, loadReport, saveReport } from '../seed/store.ts';
 import { forgetToken, holdToken, loadEnrolled, loadToken } from '../seed/token-file.ts';
 import { readImageRecord } from './image-record.ts';
-
-/** The valid settings, and what is wrong in the current files. */
-type SettingsFacts = Resolved | { readonly settings: Settings; readonly problems: readonly ConfigProblem[] };
+import { readAllSettings, type SettingsFacts, type SettingsSources } from './settings-files.ts';
 
 /** The result of reading all inputs. Parts that failed are errors here, so that the others still count. */
 export interface Facts {
@@ -33,6 +28,8 @@ export interface Facts {
   /** Of the environment's text that is no cluster key, while the node has neither key nor token. */
   readonly refusedKey?: RefusedKey | undefined;
   readonly settings: SettingsFacts;
+  /** Absent without valid settings. */
+  readonly sources?: SettingsSources;
   readonly seed: readonly SeedItem[];
   /** Settings of some seed are held, so that a later bad seed changes nothing. */
   readonly holdsSeedSettings: boolean;
@@ -48,7 +45,9 @@ interface GatherOptions {
   /** False after an identity was refused: changes to the file must never create a second node. */
   readonly mayCreateIdentity: boolean;
   /** From the previous look: a file that is damaged at run time is reported, and the node keeps its old content. */
-  readonly before?: Pick<Facts, 'identity' | 'key' | 'settings' | 'refusedKey'> | undefined;
+  readonly before?: Pick<Facts, 'identity' | 'key' | 'sources' | 'refusedKey'> | undefined;
+  /** Of the cluster's settings; the copy on the disk when absent. */
+  readonly revision?: Revision | undefined;
 }
 
 /** Look at every input once, take what is offered, and say what the node has. */
@@ -86,17 +85,12 @@ export async function readFacts(
     token,
     // A process keeps the environment that it began with: its text is stretched once.
     refusedKey: mayJoin ? undefined : (before?.refusedKey ?? (await refusedKeyIn(environment))),
-    settings: orInForce(await readSettings(paths, environment), before?.settings.settings),
+    ...(await readAllSettings(paths, environment, options.revision, before?.sources?.layers)),
     seed: failed ? [] : (taken as Taken).report,
     holdsSeedSettings: failed ? false : (taken as Taken).holdsSettings,
     storage: unwritable ?? failed,
     adopted: (await readImageRecord(paths.imageRecord))?.adopted,
   };
-}
-
-/** Pure. */
-function orInForce(found: Resolved, inForce: Settings | undefined): SettingsFacts {
-  return found.settings === undefined && inForce !== undefined ? { ...found, settings: inForce } : found;
 }
 
 function orBefore<T>(now: T | AgentError | undefined, before: T | AgentError | undefined) {
@@ -178,17 +172,9 @@ async function takeOffers(
   return { key, token, report, holdsSettings: judgement.held.settings !== undefined };
 }
 
-/** The settings of all sources together: /etc, then the seed's copy, then the environment. */
-export async function readSettings(paths: Paths, environment: Environment): Promise<Resolved> {
-  const sources = [];
-  for (const file of [paths.config, heldSettingsFile(paths.state)]) {
-    const found = await attempt(() => files.readLimited(file, OFFER_LIMIT));
-    if (found instanceof AgentError) {
-      return { problems: [{ source: file, setting: '', expectation: found.message }] };
-    }
-    if (found !== undefined) sources.push(readDocument(file, found.bytes));
-  }
-  return resolveSettings([...sources, readEnvironment(environment)]);
+/** The settings of all sources on the disk, and of the environment. */
+export async function readSettings(paths: Paths, environment: Environment): Promise<SettingsFacts> {
+  return (await readAllSettings(paths, environment)).settings;
 }
 
 /** An AgentError becomes a value; an internal error is not caught here. */
