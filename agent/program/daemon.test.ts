@@ -15,6 +15,7 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { stepOf, USUAL } from '../base/config/steps.ts';
 import { createLog } from '../base/log.ts';
+import { NO_SETTINGS } from '../base/records/settings.ts';
 import { ask } from '../interface/api/client.ts';
 import { readLastKnown } from '../interface/api/last-known.ts';
 import { viewOf } from '../interface/api/view.ts';
@@ -137,6 +138,7 @@ test('the console of a node in a cluster shows the cluster, its quorum and its m
   const sandbox = makeSandbox(t);
   begin(t, sandbox, { CLUSTER_AUTH_KEY: KEY }, [], {
     takeFacts: () => {},
+    settings: () => NO_SETTINGS,
     conditions: () => [],
     view: () => viewOf(sampleSnapshot(), 0, new Date(0)),
     api: {},

@@ -15,6 +15,7 @@ import { hostSoftware } from '../rollout/adopt/host-software.ts';
 import { type HostPackage, hostPackage, onlyOnce } from '../rollout/adopt/make-package.ts';
 import { newAgent } from '../rollout/agent/update.ts';
 import { sayingsIn } from '../rollout/facts.ts';
+import { sendLabels } from '../rollout/labels.ts';
 import { grouped } from '../rollout/outputs.ts';
 import type { Context } from './context.ts';
 import { type Answer, type EachFlags, onMachines, overMachines } from './rollout-each.ts';
@@ -74,7 +75,11 @@ async function adoptAll(context: Context, flags: AdoptFlags): Promise<void> {
     replace: flags.replace === true,
   };
   await onMachines(context, flags, {
-    work: (ssh, machine, report) => adopt(ssh, machine, options, report),
+    work: async (ssh, machine, report) => {
+      const adopted = await adopt(ssh, machine, options, report);
+      if (!onlyCheck) await sendLabels(ssh, machine);
+      return adopted;
+    },
     say: ({ outcome }) => outcome,
     text: onlyCheck ? changesAsText : outcomesAsText,
   });

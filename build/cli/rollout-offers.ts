@@ -4,11 +4,19 @@ import { type Command, Option } from 'commander';
 import { settingsSchema } from '../../agent/base/config/settings.ts';
 import { count } from '../../agent/base/plural.ts';
 import { checkDocument } from '../../settings/check.ts';
+import { readText } from '../../settings/text.ts';
 import { readYaml } from '../../settings/yaml.ts';
 import type { Definition } from '../definition/definition.ts';
 import { invalidDocument, readDocumentFile } from '../definition/invalid-document.ts';
 import { loadDefinition } from '../definition/load.ts';
+import { silentProgress } from '../progress.ts';
+import { onEachMachine } from '../rollout/each-machine.ts';
+import { loadInventory } from '../rollout/inventory.ts';
+import { replaceLabels, sendLabels } from '../rollout/labels.ts';
+import type { Machine } from '../rollout/machine.ts';
 import { type Offer, offering, takenOf } from '../rollout/offer.ts';
+import { giveToClusters, giveToNode, lookAt } from '../rollout/settings.ts';
+import type { Ssh } from '../rollout/ssh.ts';
 import type { Context } from './context.ts';
 import { type EachFlags, onMachines, overMachines } from './rollout-each.ts';
 import { KEY_NAME, membership } from './seed.ts';
@@ -33,11 +41,12 @@ export function addOffers(family: Command, context: Context): void {
     .argument('<file>', 'a token from node-agent token create')
     .action((token: string, flags: EachFlags) => admit({ ...flags, key: true, token }));
   overMachines(family.command('settings'))
-    .description('give running nodes settings, which replace those of their seed')
+    .description("replace the cluster's settings; with --only or --where, those of single nodes")
     .argument('<file>', 'a node.yaml; docs/reference/node-yaml.md lists its settings')
-    .action(async (file: string, flags: EachFlags) =>
-      give(context, flags, { 'node.yaml': await settingsIn(file) }),
-    );
+    .action(async (file: string, flags: EachFlags) => giveSettings(context, flags, await settingsIn(file)));
+  overMachines(family.command('labels'))
+    .description('give running nodes the labels of the inventory')
+    .action((flags: EachFlags) => giveLabels(context, flags));
 }
 
 /** The options of commands that give a way into the cluster. */
@@ -72,14 +81,68 @@ async function settingsIn(file: string): Promise<string> {
   const options = { versioned: true, showFound: false };
   const { mistakes } = checkDocument(readYaml(bytes), settingsSchema, options);
   if (mistakes !== undefined) throw invalidDocument(file, mistakes, SETTINGS);
-  return Buffer.from(bytes).toString('utf8');
+  return readText(bytes).text ?? '';
 }
 
 async function give(context: Context, flags: EachFlags, offer: Offer): Promise<void> {
   context.stopWithin(FINISH_MS);
   await onMachines(context, flags, {
-    work: async (ssh, machine) => takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true })),
+    work: async (ssh, machine) => {
+      const taken = takenOf(offer, await ssh.run(machine, offering(offer), { asRoot: true }));
+      await sendLabels(ssh, machine);
+      return taken;
+    },
     say: () => 'taken',
     text: (answers) => `accepted by ${count(answers.length, 'node')}`,
+  });
+}
+
+async function giveSettings(context: Context, flags: EachFlags, text: string): Promise<void> {
+  context.stopWithin(FINISH_MS);
+  const toClusters = async (ssh: Ssh) => {
+    const { machines } = await loadInventory(flags.inventory);
+    const options = {
+      parallel: flags.parallel,
+      signal: context.signal,
+      progress: silentProgress,
+      say: () => '',
+    };
+    return giveToClusters(
+      ssh,
+      await onEachMachine(machines, (machine) => lookAt(ssh, machine), options),
+      text,
+    );
+  };
+  let rest: ReturnType<typeof toClusters> | undefined;
+  const giveTo = async (ssh: Ssh, machine: Machine) => {
+    if (flags.only !== undefined || flags.where !== undefined)
+      return giveToNode(ssh, machine, await lookAt(ssh, machine), text);
+    rest ??= toClusters(ssh);
+    return (await rest)(machine);
+  };
+  await onMachines(context, flags, {
+    work: async (ssh, machine) => {
+      const given = await giveTo(ssh, machine);
+      await sendLabels(ssh, machine);
+      return given;
+    },
+    say: () => 'taken',
+    text: (answers) =>
+      [
+        `accepted by ${count(answers.length, 'node')}`,
+        ...new Set(answers.flatMap(({ value }) => value.note ?? [])),
+      ].join('\n'),
+  });
+}
+
+async function giveLabels(context: Context, flags: EachFlags): Promise<void> {
+  context.stopWithin(FINISH_MS);
+  await onMachines(context, flags, {
+    work: async (ssh, machine) => {
+      await replaceLabels(ssh, machine);
+      return { labels: machine.labels };
+    },
+    say: ({ labels }) => count(Object.keys(labels).length, 'label'),
+    text: (answers) => `stored on ${count(answers.length, 'node')}`,
   });
 }

@@ -42,7 +42,9 @@ const shared = {
     .optional()
     .describe('Private SSH key, relative to this file. Default: ssh-agent and the keys in ~/.ssh.'),
   jump: jump.optional().describe('SSH server to connect through.'),
-  labels: labelsSchema.optional().describe('Labels such as rack: r1, by which --where selects machines.'),
+  labels: labelsSchema
+    .optional()
+    .describe('Labels of the node, such as rack: r1; --where selects machines by them.'),
   disk: installSchema.shape.disk.unwrap().optional().describe('The disk to install to, as in install.yaml.'),
   wipe: installSchema.shape.wipe.describe('Serials of disks whose data install may destroy, or all.'),
 };

@@ -48,8 +48,8 @@ export function shouldAgree(setting: string): boolean {
 /** What the operator must know of a setting that does not take effect at once. */
 export function delayOf(setting: string): string | undefined {
   if (/^workloads\.jupyterhub\.(?!enabled|where|apart)/.test(setting))
-    return 'Notebook settings apply from the next start of the hub: node-agent role move jupyterhub NODE';
+    return 'Notebook settings apply from the next start of the hub: run systemctl restart node-agent on its node.';
   if (/^workloads\.home\.(server|mount\.)/.test(setting))
-    return 'Existing home directories are not copied: see docs/guides/home.md';
+    return 'Existing home directories stay where they are; to change their server, run node-agent home move.';
   return undefined;
 }
