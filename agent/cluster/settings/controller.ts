@@ -25,7 +25,7 @@ interface SettingsDeps {
   readonly conditions: () => readonly FoundCondition[];
 }
 
-export interface ClusterSettings {
+interface ClusterSettings {
   readonly controller: Controller;
   readonly ask: AskReports;
   /** The daemon merges it with the node's own settings. */

@@ -8,7 +8,7 @@ import { loadCopy, saveCopy } from '../../node/status/settings-files.ts';
 import type { Events } from '../events/recorder.ts';
 import { nextPosition, type Position, type Situation } from './trial.ts';
 
-export interface Follower {
+interface Follower {
   position(): Position;
   /** What this node is to run. */
   wanted(): Revision;

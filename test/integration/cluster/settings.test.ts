@@ -102,7 +102,7 @@ test('settings reach every node of a closed cluster, and follow a restore', {
       assert.equal(await config(a, 'show', 'mesh.port'), '51830\n');
     });
     await step(t, 'an older snapshot brings its settings, and the newer ones can be applied', async () => {
-      await print([a], 'node-agent status', /node-agent\s+recover/);
+      await print([a], 'node-agent status', /no quorum: 1 of 3/);
       await agent(a, 'recover', '--from-snapshot', '/tmp/before.db', '--yes');
       await notes(a, /^revision 5$/);
       await listenOn([a], 51820);
