@@ -32,7 +32,7 @@ test('rollout settings changes the cluster, single nodes, and older agents', { s
   const desk = await operatorDesk(t, 'name: clusteros\n', beside);
   for (const machine of machines) {
     // An attached volume would bring its node.yaml back.
-    await machine.setSeed({});
+    await machine.must(['sh', '-c', 'umount /run/clusteros/seed && rmdir /run/clusteros/seed']);
     await machine.must(['sh', '-c', OPEN_SSH], { input: desk.publicKey });
   }
   const inventory = {
