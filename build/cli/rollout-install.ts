@@ -3,6 +3,7 @@ import * as path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { printable } from '../../agent/base/terminal/table.ts';
 import { parseDuration } from '../../agent/interface/api/since.ts';
+import { KEPT } from '../../agent/node/installer/screens.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { notADisc, readDisc } from '../rollout/install/disc.ts';
@@ -20,6 +21,7 @@ import { findingLine } from './verify.ts';
 interface InstallFlags extends SeedFlags {
   readonly check?: true;
   readonly reinstall?: true;
+  readonly takeOver?: true;
   readonly sshKey?: readonly string[];
   readonly signedBy?: string;
   /** Seconds. */
@@ -32,6 +34,11 @@ export function addInstall(family: Command, context: Context): void {
     .argument('<image>', 'an image built with --target iso')
     .option('--check', 'show which disk would be erased, without changing anything')
     .option('--reinstall', 'also erase nodes that run another image or belong to another cluster')
+    .addOption(
+      new Option('--take-over', 'keep the node and /home of a disk with one root; erase nothing').conflicts(
+        'reinstall',
+      ),
+    )
     .option('--ssh-key <file...>', 'additional public SSH keys that may log in')
     .option('--signed-by <file>', 'require a valid signature of the image by this public key')
     .addOption(
@@ -52,10 +59,11 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
   context.stopWithin(FINISH_MS);
   const definition = await loadDefinition(context.globals().definition);
   const options = {
-    seed: await seedInput(definition, flags, context.note),
+    seed: await seedInput(definition, flags.takeOver ? { ...flags, key: false } : flags, context.note),
     disc: await readDisc(await verified(image, flags.signedBy)),
     meshRange: definition.node.mesh.range,
     reinstall: flags.reinstall === true,
+    takeOver: flags.takeOver === true,
     onlyCheck: flags.check === true,
     waitMs: flags.wait * 1000,
     signal: context.signal,
@@ -93,6 +101,7 @@ function linesOf(result: Installed): string[] {
   if (result.outcome === 'checked')
     return [
       `would install to ${result.disk}`,
+      ...(result.takesOver ? [`keeps ${KEPT}`] : []),
       ...result.erases.map((what) => `erases ${printable(what)}`),
       ...(result.leased ? ["the node will use DHCP: reserve the machine's address on the DHCP server"] : []),
     ];

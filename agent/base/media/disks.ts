@@ -32,6 +32,8 @@ export interface Disk {
   readonly labels: readonly string[];
   /** Kernel names of it and of all that lies on it. */
   readonly members: readonly string[];
+  /** It holds a Cluster-OS with one root, which the installer can keep. */
+  readonly takeOver?: 'possible' | 'interrupted' | undefined;
 }
 
 /** What is read from a disk itself. */
@@ -42,6 +44,7 @@ export interface Look {
   readonly unfinished: boolean;
   /** Bytes other than zeros at its start or end, though no signature is known. */
   readonly unknownData: boolean;
+  readonly takeOver?: Disk['takeOver'];
 }
 
 /** Disks one can install to; not zram, nbd, dm, md, optical drives, nor an eMMC's boot0, boot1 and rpmb. */
@@ -105,11 +108,20 @@ export function parseLsblk(output: string, options: { readonly loops?: boolean }
 }
 
 /** A disk with what was seen on it. */
-export function withLook(disk: Disk, look: Look): Disk {
+export function withLook(listed: Disk, look: Look): Disk {
+  // The kernel may still know a table that is gone.
+  const disk = listed.takeOver === look.takeOver ? listed : { ...listed, takeOver: look.takeOver };
+  if (look.takeOver === 'interrupted')
+    return { ...disk, contents: ['a node whose takeover was interrupted'] };
   if (look.unfinished) return { ...disk, contents: [] };
   const seen = look.signatures.filter((kind) => kind !== 'PMBR').map(signatureText);
   const unknown = look.unknownData && seen.length === 0 && disk.contents.length === 0 ? ['unknown data'] : [];
   return { ...disk, contents: [...new Set([...seen, ...disk.contents, ...unknown])] };
+}
+
+/** Whether these are the partitions of a Cluster-OS from before the state partition. */
+export function hasOneRoot(names: readonly (string | undefined)[]): boolean {
+  return names.join() === 'bios-boot,esp,root';
 }
 
 /** @param output of `wipefs --json --no-act DEVICE`; nothing at all when there is no signature */
@@ -146,6 +158,7 @@ function diskOf(device: Device, others: readonly Device[]): Disk {
     ],
     labels: all.flatMap(({ label }) => label ?? []),
     members: all.map(({ name, kname }) => kname ?? name),
+    ...(hasOneRoot(below.map(({ partlabel }) => partlabel)) ? { takeOver: 'possible' } : {}),
   };
 }
 

@@ -1,7 +1,8 @@
 /** The disks of this machine, by lsblk, wipefs and a look at their bytes. Used by the installer and by `flash`. */
 import type { BlockDevice } from './device.ts';
-import { type Disk, type Look, parseLsblk, parseWipefs, withLook } from './disks.ts';
-import { isUnfinished } from './write.ts';
+import { type Disk, hasOneRoot, type Look, parseLsblk, parseWipefs, withLook } from './disks.ts';
+import { readTable } from './gpt.ts';
+import { isUnfinished, TAKE_OVER_MARK } from './write.ts';
 
 const MIB = 1024 * 1024;
 
@@ -43,13 +44,19 @@ export async function lookAtOpened(
   };
 }
 
-async function lookAtBytes(device: BlockDevice): Promise<Pick<Look, 'unfinished' | 'unknownData'>> {
+async function lookAtBytes(device: BlockDevice): Promise<Omit<Look, 'signatures'>> {
   const { size, sector } = device;
   const start = Buffer.from(await device.read(0, Math.min(MIB, size)));
   const unfinished = start.length >= 4096 && isUnfinished(start);
   const end = Math.floor(Math.max(0, size - MIB) / sector) * sector;
   const last = await device.read(end, size - end - ((size - end) % sector));
-  return { unfinished, unknownData: !isBlank(start) || !isBlank(last) };
+  return { unfinished, unknownData: !isBlank(start) || !isBlank(last), takeOver: takeOverOf(start, sector) };
+}
+
+function takeOverOf(start: Buffer, sector: number): Disk['takeOver'] {
+  if (start.toString('latin1', 0, TAKE_OVER_MARK.length) === TAKE_OVER_MARK) return 'interrupted';
+  const names = readTable(start, sector)?.map(({ name }) => name) ?? [];
+  return hasOneRoot(names) && !isUnfinished(start) ? 'possible' : undefined;
 }
 
 /** Zeros, or the ones of erased flash. */

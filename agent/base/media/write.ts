@@ -31,9 +31,11 @@ export interface InstallImage {
   readonly partitions: readonly ImagePartition[];
 }
 
-export type Phase = 'prepare' | 'write' | 'verify' | 'finish';
+export type Phase = 'prepare' | 'write' | 'verify' | 'finish' | 'compare' | 'clear' | 'place';
 
-interface PhaseOptions extends WorkOptions {
+export interface PhaseOptions extends WorkOptions {
+  /** In place of {@link unfinishedMark}, on a disk with data that must stay. */
+  readonly mark?: Buffer;
   readonly onPhase?: (phase: Phase, bytes: number) => void;
 }
 
@@ -62,7 +64,7 @@ export async function writeContents(
   const partitions = placeOn(image, device);
   const total = image.partitions.reduce((sum, { content }) => sum + mappedBytes(content.map), 0);
   options.onPhase?.('prepare', 0);
-  await writeChecked(device, unfinishedMark(), 0);
+  await writeChecked(device, options.mark ?? unfinishedMark(), 0);
   await device.sync();
   // Old signatures would come to light in the new partitions: superblocks of btrfs, ZFS labels, RAID at the end.
   const places = [
@@ -90,16 +92,17 @@ export async function writeContents(
 export async function finish(
   device: BlockDevice,
   image: InstallImage,
-  options: PhaseOptions = {},
+  options: PhaseOptions & { readonly behind?: readonly Partition[] } = {},
 ): Promise<void> {
   options.onPhase?.('finish', 0);
-  const { primary, backup } = makeTable({ ...device, uuid: image.uuid }, placeOn(image, device));
+  const partitions = [...placeOn(image, device), ...(options.behind ?? [])];
+  const { primary, backup } = makeTable({ ...device, uuid: image.uuid }, partitions);
   // GRUB's code for BIOS counts sectors of 512 bytes, and no BIOS starts from larger ones.
   if (image.bootCode !== undefined && device.sector === 512) primary.set(image.bootCode.subarray(0, 440), 0);
   const start = padded(primary);
   await writeChecked(device, backup.bytes, backup.offset);
   const withMark = Buffer.from(start);
-  unfinishedMark().copy(withMark, 0, 0, device.sector);
+  (options.mark ?? unfinishedMark()).copy(withMark, 0, 0, device.sector);
   await writeChecked(device, withMark.subarray(device.sector), device.sector);
   await device.sync();
   await writeChecked(device, start.subarray(0, COMMIT), 0);
@@ -107,6 +110,9 @@ export async function finish(
 }
 
 const MARK = 'Cluster-OS: installing to this disk was begun and not finished.\n';
+
+/** Not the mark above: no installer, however old, may take this disk for an empty one. */
+export const TAKE_OVER_MARK = 'Cluster-OS: a takeover was interrupted. Run the installer again.\n';
 
 /** 4096 bytes without the signature that firmware looks for. */
 export function unfinishedMark(): Buffer {

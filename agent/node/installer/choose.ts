@@ -21,6 +21,8 @@ export interface Judged {
   readonly matches: boolean;
   /** Data on it that will be destroyed, as the settings allow. */
   readonly wipes: readonly string[];
+  /** Its node will be taken over. */
+  readonly keeps?: true;
 }
 
 export interface Choice {
@@ -33,6 +35,46 @@ export interface Choice {
 }
 
 export function chooseDisk(
+  disks: readonly Disk[],
+  settings: Pick<InstallSettings, 'disk' | 'wipe' | 'take_over'>,
+  surroundings: Surroundings,
+): Choice {
+  const isMeant = (disk: Disk): boolean => fits(disk, settings.disk, surroundings);
+  // Whatever stick is at hand after a power cut finishes the takeover, also one that says wipe: all.
+  const resumes = disks.some((disk) => disk.takeOver === 'interrupted' && isMeant(disk));
+  if (!resumes && !settings.take_over) return chooseToErase(disks, settings, surroundings);
+  const isKept = (disk: Disk): boolean =>
+    disk.takeOver === (resumes ? 'interrupted' : 'possible') && isMeant(disk);
+  const judged = onePathEach(disks).map(
+    (disk): Judged =>
+      isKept(disk)
+        ? { ...judge(disk, { disk: settings.disk, wipe: 'all' }, surroundings), wipes: [], keeps: true }
+        : judge(disk, { disk: settings.disk }, surroundings),
+  );
+  return chooseToKeep(judged);
+}
+
+/** Never another disk instead: the machine may boot from the medium again when the takeover is done. */
+function chooseToKeep(judged: readonly Judged[]): Choice {
+  const none = (reason: string, fix: string): Choice => ({ judged, chosen: undefined, reason, fix });
+  const kept = judged.filter(({ keeps }) => keeps);
+  const [one, another] = kept;
+  if (one === undefined)
+    return none(
+      'no disk to take over: none that matches has exactly the partitions bios-boot, esp and root',
+      'check disk: in install.yaml; a disk with root-a and state needs no takeover',
+    );
+  if (another !== undefined)
+    return none(`several disks have one root: ${names(kept)}`, nameOneBy(kept, judged));
+  if (one.refusals.length > 0)
+    return none(
+      `${one.disk.path} cannot be taken over: ${one.refusals.join('; ')}`,
+      'make it writable and unused; if it is too small, enlarge it or lower disk.root in the definition',
+    );
+  return { judged, chosen: one.disk, reason: undefined, fix: undefined };
+}
+
+function chooseToErase(
   disks: readonly Disk[],
   settings: Pick<InstallSettings, 'disk' | 'wipe'>,
   surroundings: Surroundings,

@@ -6,8 +6,11 @@
 import type { Disk } from '../../base/media/disks.ts';
 import { isIdOf } from '../../base/media/same-disk.ts';
 import { type Choice, isErasable, type Judged, judge, type Surroundings } from './choose.ts';
-import { confirmScreen, diskScreen, diskText, refusalScreen } from './screens.ts';
+import { confirmScreen, diskScreen, diskText, refusalScreen, takeOverScreen } from './screens.ts';
 import type { InstallSettings } from './settings.ts';
+
+/** Typed to take a disk over. */
+const KEEP = 'keep';
 
 export type Dialogue =
   | { readonly at: 'pick'; readonly show: readonly string[]; readonly ask: string }
@@ -19,7 +22,7 @@ export type Dialogue =
       /** What must be typed. */
       readonly word: string;
     }
-  | { readonly at: 'go'; readonly show: readonly string[]; readonly disk: Disk }
+  | { readonly at: 'go'; readonly show: readonly string[]; readonly disk: Disk; readonly keeps?: true }
   | { readonly at: 'rescan' }
   | { readonly at: 'leave' };
 
@@ -37,6 +40,13 @@ export function begin(situation: Situation): Dialogue {
   const judged = choice.judged.find(({ disk }) => disk === choice.chosen);
   if (settings.unattended) {
     if (judged === undefined) return { at: 'leave' };
+    if (judged.keeps)
+      return {
+        at: 'go',
+        show: [...disks, ...takeOverScreen(judged.disk, situation.name)],
+        disk: judged.disk,
+        keeps: true,
+      };
     return {
       at: 'go',
       show: [...disks, ...confirmScreen(judged.disk, judged.wipes, situation.name)],
@@ -54,7 +64,9 @@ export function answer(situation: Situation, now: Dialogue, typed: string): Dial
   if (/^q(uit)?$/i.test(said)) return { at: 'leave' };
   if (/^r(escan)?$/i.test(said)) return { at: 'rescan' };
   if (now.at === 'confirm') {
-    if (confirms(now, said)) return { at: 'go', show: [], disk: now.disk };
+    if (now.disk.takeOver !== undefined && said.toLowerCase() === KEEP)
+      return { at: 'go', show: [], disk: now.disk, keeps: true };
+    if (now.word !== KEEP && confirms(now, said)) return { at: 'go', show: [], disk: now.disk };
     if (said === '' || /^no?$/i.test(said))
       return pick(['Nothing was done.', '', ...diskScreen(situation.choice), '']);
     return { ...now, show: [`That is not ${now.word}.`] };
@@ -90,11 +102,22 @@ function pick(show: readonly string[]): Dialogue {
 
 function confirm(situation: Situation, judged: Judged, before: readonly string[]): Dialogue {
   const { disk, wipes } = judged;
+  if (judged.keeps) {
+    const show = [...before, ...takeOverScreen(disk, situation.name), ''];
+    return {
+      at: 'confirm',
+      show,
+      ask: `Type ${KEEP} to install, Enter to choose another: `,
+      disk,
+      word: KEEP,
+    };
+  }
+  const orKeep = disk.takeOver === undefined ? [] : [`To keep its node and /home instead, type ${KEEP}.`];
   const word = wordFor(judged, situation);
   const what = word === 'yes' ? 'yes' : `the ${word === disk.path ? 'name' : 'serial'} of the disk (${word})`;
   return {
     at: 'confirm',
-    show: [...before, ...confirmScreen(disk, wipes, situation.name), ''],
+    show: [...before, ...confirmScreen(disk, wipes, situation.name), ...orKeep, ''],
     ask: `Type ${what} to install, Enter to choose another: `,
     disk,
     word,

@@ -18,6 +18,7 @@ import { type ImageFolder, openImageFolder } from './image-folder.ts';
 import { doneScreen, refusalScreen } from './screens.ts';
 import { type Moved, moveSeedTo } from './seed-move.ts';
 import { type InstallSettings, parseInstallSettings } from './settings.ts';
+import { takeOver } from './take-over/take-over.ts';
 
 interface InstallOptions {
   /** The folder with `install.json`. */
@@ -41,7 +42,11 @@ export interface Installed {
   readonly name: string;
   readonly seed: Moved;
   readonly after: InstallSettings['after'];
+  /** The disk keeps its node, and nothing is taken from the seed. */
+  readonly tookOver?: true;
 }
+
+type Settled = Extract<Dialogue, { at: 'go' }>;
 
 /** @throws AgentError `install.*`; undefined when the person at the console left */
 export async function install(options: InstallOptions): Promise<Installed | undefined> {
@@ -49,29 +54,48 @@ export async function install(options: InstallOptions): Promise<Installed | unde
   for (const line of ignored) options.say(`ignored in the seed: ${line}`);
   const image = await openImageFolder(options.source);
   try {
-    const disk = await settleDisk(options, settings, image);
-    if (disk === undefined) return undefined;
-    const seed = await asAgentError(() => writeSystem(options, disk, image.forSector(disk.logicalSector)));
-    for (const line of doneScreen(disk, seed, settings.after)) options.say(line);
+    const settled = await settleDisk(options, settings, image);
+    if (settled === undefined) return undefined;
+    const { disk, keeps } = settled;
+    const seed = await asAgentError(() => writeSystem(options, settled, image.forSector(disk.logicalSector)));
+    // If the machine booted from this medium again, it would erase what was just kept.
+    const wouldErase = keeps && settings.unattended && !settings.take_over && settings.wipe !== undefined;
+    const after = wouldErase && settings.after === 'reboot' ? 'poweroff' : settings.after;
+    for (const line of doneScreen(disk, seed, after, keeps)) options.say(line);
     for (const line of seed.refused) options.say(`ignored in the seed: ${line}`);
     const { path: device, model, serial, size } = disk;
-    return { disk: { path: device, model, serial, size }, name: image.name, seed, after: settings.after };
+    return {
+      disk: { path: device, model, serial, size },
+      name: image.name,
+      seed,
+      after,
+      ...(keeps && { tookOver: keeps }),
+    };
   } finally {
     await image.close();
   }
 }
 
-async function writeSystem(options: InstallOptions, disk: Disk, built: InstallImage): Promise<Moved> {
+async function writeSystem(
+  options: InstallOptions,
+  { disk, keeps }: Settled,
+  built: InstallImage,
+): Promise<Moved> {
   const image = withFreshIds(built, randomUUID);
   const shown = { signal: options.signal, ...meters(options) };
   // One descriptor from the first look to the last sector: while it is open, no other disk takes the name.
   const written = await openDisk(disk, true);
-  let moved: Moved;
+  let moved: Moved = { taken: [], refused: [] };
   try {
     await assertChosenDisk(disks, disk, written, { loops: options.loops !== undefined });
-    await writeContents(written, image, shown);
-    moved = await moveSeed(options, disk, image);
-    await finish(written, image, shown);
+    if (keeps) {
+      const { paths, sayProgress } = options;
+      await takeOver(written, image, { ...shown, paths, sayProgress, report: reportOf(disk, image) });
+    } else {
+      await writeContents(written, image, shown);
+      moved = await moveSeed(options, disk, image);
+      await finish(written, image, shown);
+    }
   } finally {
     await written.close();
   }
@@ -83,23 +107,21 @@ async function writeSystem(options: InstallOptions, disk: Disk, built: InstallIm
 async function moveSeed(options: InstallOptions, disk: Disk, image: InstallImage): Promise<Moved> {
   const root = placeOn(image, disk).at(-1);
   if (root === undefined) throw new Error('the image has no partitions');
-  const report = { version: 1, name: image.name, disk: disk.path, at: clock.wallClock().toISOString() };
   options.sayProgress('Moving the seed');
   await freshFileSystemId(disk.path, root);
-  return await moveSeedTo(
-    disk.path,
-    root,
-    options.paths,
-    `${JSON.stringify(report, undefined, 2)}\n`,
-    options.hostKey,
-  );
+  return await moveSeedTo(disk.path, root, options.paths, `${reportOf(disk, image)}\n`, options.hostKey);
+}
+
+function reportOf(disk: Disk, image: InstallImage): string {
+  const report = { version: 1, name: image.name, disk: disk.path, at: clock.wallClock().toISOString() };
+  return JSON.stringify(report, undefined, 2);
 }
 
 async function settleDisk(
   options: InstallOptions,
   settings: InstallSettings,
   image: ImageFolder,
-): Promise<Disk | undefined> {
+): Promise<Settled | undefined> {
   for (;;) {
     const situation = await look(options, settings, image);
     let now: Dialogue = begin(situation);
@@ -111,7 +133,7 @@ async function settleDisk(
     }
     if (now.at === 'go') {
       for (const line of now.show) options.say(line);
-      return now.disk;
+      return now;
     }
     if (now.at === 'leave') {
       if (settings.unattended) throw noDisk(situation);
@@ -170,6 +192,9 @@ const TITLES: Readonly<Record<Phase, string>> = {
   write: 'Writing     ',
   verify: 'Reading back',
   finish: 'Finishing   ',
+  compare: 'Comparing   ',
+  clear: 'Making room ',
+  place: 'Moving data ',
 };
 
 function meters({ sayProgress }: InstallOptions) {
@@ -189,7 +214,8 @@ function meters({ sayProgress }: InstallOptions) {
 
 function noDisk({ choice }: Situation): AgentError {
   const reasons = choice.judged.map(
-    ({ disk, refusals }) => `${disk.path}: ${refusals.join('; ') || 'empty'}`,
+    ({ disk, refusals, keeps }) =>
+      `${disk.path}: ${refusals.join('; ') || (keeps ? 'holds a node' : 'empty')}`,
   );
   return new AgentError({
     code: 'install.no-disk',

@@ -32,8 +32,12 @@ function stateLines(it: Judged | undefined): string[] {
   const said = it.refusals.length > 0 ? it.refusals : it.wipes.map((what) => `WILL BE DESTROYED: ${what}`);
   const also = otherPaths.length > 0 ? [`the same disk as ${otherPaths.join(', ')}`] : [];
   const whole = serial.length > SERIAL_WIDTH ? [`full serial: ${serial}`] : [];
-  return [...also, ...whole, ...(said.length > 0 ? said : ['empty'])].flatMap((text) =>
-    folded(`     - ${text}`, '       '),
+  const kept =
+    it.disk.takeOver === undefined
+      ? []
+      : [`its node ${it.keeps && said.length === 0 ? 'will' : 'can'} be kept`];
+  return [...also, ...whole, ...(said.length + kept.length > 0 ? [...said, ...kept] : ['empty'])].flatMap(
+    (text) => folded(`     - ${text}`, '       '),
   );
 }
 
@@ -52,10 +56,18 @@ export function confirmScreen(disk: Disk, wipes: readonly string[], name: string
   ];
 }
 
+export const KEPT = 'identity, key, cluster data, host keys, accounts, addresses and /home';
+
+export function takeOverScreen(disk: Disk, name: string): string[] {
+  const verb = disk.takeOver === 'interrupted' ? 'resume the takeover of' : 'take over';
+  return [...folded(`${name} will ${verb} ${diskText(disk)}.`, ''), `Kept: ${KEPT}.`];
+}
+
 export function doneScreen(
   disk: Disk,
   seed: { readonly taken: readonly string[]; readonly refused: readonly string[] },
   after: 'reboot' | 'poweroff' | 'wait',
+  tookOver = false,
 ): string[] {
   const next = {
     reboot: 'Rebooting. Remove the stick if the machine boots from it again.',
@@ -64,7 +76,7 @@ export function doneScreen(
   };
   return [
     ...folded(`Installed to ${diskText(disk)} and verified.`, ''),
-    ...folded(takenText(seed), ''),
+    ...folded(tookOver ? `Kept: ${KEPT}.` : takenText(seed), ''),
     next[after],
   ];
 }

@@ -35,6 +35,7 @@ export const installSchema = z.strictObject({
     .union([someText, z.array(someText)])
     .optional()
     .describe('serials of disks whose data may be destroyed, or all'),
+  take_over: z.boolean().optional().describe('keep the node on a disk with one root, and erase no disk'),
   unattended: z.boolean().default(false).describe('install without prompting'),
   after: z.enum(['reboot', 'poweroff', 'wait']).default('reboot').describe('what to do after installing'),
 });
@@ -63,6 +64,7 @@ export function parseInstallSettings(
 export function emptyRules(value: unknown): Mistake[] {
   return ['size', 'model', 'serial', 'path']
     .map((key) => ['disk', key])
+    .concat([['take_over']])
     .filter((path) => valueAt(value, path) === null)
     .map((path) => ({ path, text: 'expected a value, found an empty value' }));
 }

@@ -1,6 +1,7 @@
 /** The artifact of the target iso as the source of an installation by kexec: it is sent as it is. */
 import { z } from 'zod';
 import { INSTALL_FILE } from '../../../agent/node/installer/image-folder.ts';
+import { stateOffset } from '../../../agent/node/installer/take-over/room.ts';
 import { OperatorError } from '../../errors.ts';
 import { COMMAND, run, tryRun } from '../../host.ts';
 import type { SentFile } from '../ssh.ts';
@@ -15,9 +16,16 @@ export interface Disc {
   readonly file: SentFile;
   readonly parts: Readonly<Record<'kernel' | 'live' | 'system' | 'initrd', Extent>>;
   readonly smallestDisk: number;
+  /** Where the state partition starts. */
+  readonly stateOffset?: number | undefined;
 }
 
 const BLOCK = 2048;
+
+const describedSchema = z.object({
+  smallestDisk: z.int(),
+  partitions: z.array(z.object({ offset: z.int(), length: z.int() })),
+});
 
 /** @throws OperatorError `install.image` */
 export async function readDisc(file: SentFile): Promise<Disc> {
@@ -43,7 +51,9 @@ export async function readDisc(file: SentFile): Promise<Disc> {
     file.path,
     `install/${INSTALL_FILE}`,
   ]);
-  return { file, parts, ...z.object({ smallestDisk: z.int() }).parse(JSON.parse(described.stdout)) };
+  const { smallestDisk, partitions } = describedSchema.parse(JSON.parse(described.stdout));
+  const root = partitions.at(-1);
+  return { file, parts, smallestDisk, stateOffset: root && stateOffset(root) };
 }
 
 export function notADisc(file: string): OperatorError {

@@ -25,6 +25,7 @@ export type Installed =
       readonly disk: string;
       readonly erases: readonly string[];
       readonly leased: boolean;
+      readonly takesOver?: true;
     }
   | {
       readonly outcome: 'installed' | 'unchanged' | 'installing';
@@ -40,16 +41,12 @@ export async function install(
   options: InstallOptions,
   report: (detail: Detail) => void,
 ): Promise<Installed> {
-  const {
-    disc,
-    seed: { user },
-    onlyCheck,
-    waitMs,
-    signal,
-  } = options;
-  const logins = [machine, { ...machine, user }] as const;
-  const { login, stdout } = await ask(ssh, logins, looking(machine.disk?.path));
+  const { disc, seed, takeOver = false, onlyCheck, waitMs, signal } = options;
+  const logins = [machine, { ...machine, user: seed.user }] as const;
+  const { login, stdout } = await ask(ssh, logins, looking(machine.disk?.path, takeOver ? disc : undefined));
   const said = sayingsIn(stdout);
+  // A node that is taken over keeps its accounts.
+  const user = takeOver ? ((said('installer') === '' ? login : machine).user ?? said('user')) : seed.user;
   const mark = markOf(options);
   const isOurs = said('mark').startsWith(mark);
   const inInstaller = said('installer') !== '';
@@ -62,7 +59,7 @@ export async function install(
   // Also with --reinstall: a repeated command must not erase the nodes that it has made.
   if (isOurs) {
     if (onlyCheck) return { outcome: inInstaller ? 'installing' : 'unchanged', user };
-    if (said('installer') === 'failed') await retry(ssh, login);
+    if (said('installer') === 'failed') await retry(ssh, login, takeOver);
     const { id } = await follow(
       ssh,
       { logins: [login, machine], mark: said('mark'), waitMs, signal },
@@ -71,6 +68,8 @@ export async function install(
     return { outcome: inInstaller ? 'installed' : 'unchanged', user, id };
   }
   const { disk, handover, leased, mark: own } = planInstall(stdout, machine, options);
+  if (onlyCheck && takeOver)
+    return { outcome: 'checked', disk: diskText(disk), erases: [], leased, takesOver: true };
   if (onlyCheck) return { outcome: 'checked', disk: diskText(disk), erases: disk.contents, leased };
   await ssh.send(login, disc.file, report);
   report('loading the installer');
@@ -89,8 +88,10 @@ export async function install(
   return { outcome: 'installed', user, id };
 }
 
-async function retry(ssh: Ssh, machine: Machine): Promise<void> {
-  const { exitCode, stderr } = await ssh.run(machine, retrying(settingsToRetry(machine)), { asRoot: true });
+async function retry(ssh: Ssh, machine: Machine, takeOver: boolean): Promise<void> {
+  const { exitCode, stderr } = await ssh.run(machine, retrying(settingsToRetry(machine, takeOver)), {
+    asRoot: true,
+  });
   if (exitCode === 0) return;
   throw new OperatorError({
     code: 'install.failed',

@@ -4,6 +4,7 @@ import { type Disk, parseLsblk } from '../../../agent/base/media/disks.ts';
 import { namesOne } from '../../../agent/base/media/same-disk.ts';
 import { chooseDisk } from '../../../agent/node/installer/choose.ts';
 import { diskScreen } from '../../../agent/node/installer/screens.ts';
+import { lackOfRoom } from '../../../agent/node/installer/take-over/room.ts';
 import { INSTALL_SETTINGS, SEED_FOLDER } from '../../../agent/node/seed/names.ts';
 import { checkHostname, checkSeed } from '../../../firstboot/checks.ts';
 import { SEED_LABEL, type SeedInput, seedFiles } from '../../../firstboot/seed.ts';
@@ -16,7 +17,7 @@ import type { Machine } from '../machine.ts';
 import { whyNoKexec } from '../readiness.ts';
 import type { Disc } from './disc.ts';
 import type { Handover } from './initramfs.ts';
-import { installerNetworks, networkIn, nodeNetwork } from './network.ts';
+import { installerNetworks, type Network, networkIn, nodeNetwork } from './network.ts';
 import { MARK } from './scripts.ts';
 
 export interface Wish {
@@ -26,6 +27,8 @@ export interface Wish {
   readonly meshRange: string;
   /** Leave to erase a node. */
   readonly reinstall: boolean;
+  /** Keep the node of a disk with one root, and erase nothing. */
+  readonly takeOver?: boolean;
 }
 
 interface Plan {
@@ -40,17 +43,20 @@ interface Plan {
 export const USE_A_MEDIUM = 'install it from a stick or a disc: docs/guides/install.md';
 
 /** The same for one image and one cluster. */
-export function markOf({ disc, seed }: Wish): string {
+export function markOf({ disc, seed, takeOver }: Wish): string {
+  // Another mark: a command that may erase never continues a takeover.
+  if (takeOver) return keyOf(['rollout install --take-over', disc.file.sha256]);
   return keyOf(['rollout install', disc.file.sha256, seed.clusterName, seed.clusterKey ?? '']);
 }
 
 /** The text of install.yaml. */
-function settingsOf({ disk, wipe }: Pick<Machine, 'disk' | 'wipe'>): string {
-  return `${JSON.stringify({ unattended: true, disk, wipe })}\n`;
+function settingsOf({ disk, wipe }: Pick<Machine, 'disk' | 'wipe'>, takeOver = false): string {
+  return `${JSON.stringify({ unattended: true, disk, ...(takeOver ? { take_over: true } : { wipe }) })}\n`;
 }
 
 /** The same for an installer that has failed. @throws OperatorError `install.disk` */
-export function settingsToRetry(machine: Machine): string {
+export function settingsToRetry(machine: Machine, takeOver = false): string {
+  if (takeOver) return settingsOf(machine, true);
   // Leave to wipe is not enough: the first run may have chosen an empty disk, and shown only that one.
   const isNamed = machine.disk?.serial !== undefined || isByPlace(machine.disk);
   if (machine.wipe === undefined || isNamed) return settingsOf(machine);
@@ -76,11 +82,13 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
   const said = sayingsIn(output);
   const facts = factsIn(output, { nowSeconds: 0, meshRange: wish.meshRange });
   // By its agent, not by its key: that of this cluster may have been rotated.
-  if (facts.agentInstalled && !wish.reinstall)
+  if (facts.agentInstalled && !wish.reinstall && !wish.takeOver)
     throw no(
       'node',
       'it is already a node, and would lose its identity and data',
-      'allow it with --reinstall',
+      /"partlabel": ?"root"/.test(said('devices'))
+        ? 'keep them with --take-over, or erase them with --reinstall'
+        : 'allow it with --reinstall',
     );
   const reason = whyNoKexec(
     facts,
@@ -103,6 +111,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
     );
   const network = networkIn(said);
   if (network.obstacle !== undefined) throw no('network', network.obstacle, USE_A_MEDIUM);
+  if (wish.takeOver) return planTakeOver(said, machine, wish, network);
   if (hasFixedAddress(wish.seed.network))
     throw no(
       'network',
@@ -117,9 +126,7 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
   const input: SeedInput = {
     ...wish.seed,
     hostname,
-    authorizedKeys: [
-      ...new Set([...wish.seed.authorizedKeys, ...readKeyFile(Buffer.from(said('keys'))).keys]),
-    ],
+    authorizedKeys: keysOf(said, wish),
     network: wish.seed.network === 'dhcp' ? nodeNetwork(network) : wish.seed.network,
   };
   const { user, authorizedKeys } = input;
@@ -143,10 +150,48 @@ function planFrom(output: string, machine: Machine, wish: Wish): Plan {
   return { disk, handover, mark, leased: !hasFixedAddress(input.network) };
 }
 
+function keysOf(said: (name: string) => string, { seed }: Wish): string[] {
+  return [...new Set([...seed.authorizedKeys, ...readKeyFile(Buffer.from(said('keys'))).keys])];
+}
+
+/** The node has its name, key and accounts: the seed only instructs the installer. */
+function planTakeOver(said: (name: string) => string, machine: Machine, wish: Wish, network: Network): Plan {
+  const { disk, rule } = diskOf(said, machine, wish.disc.smallestDisk, true);
+  const authorizedKeys = keysOf(said, wish);
+  if (authorizedKeys.length === 0)
+    throw no('login', 'nobody could log in to the installer', 'pass your public key with --ssh-key');
+  assertRoom(said, disk, wish.disc);
+  const mark = `${markOf(wish)} ${said('boot')}`;
+  const seed = [
+    { path: 'meta-data', text: `${MARK}${mark}\n` },
+    { path: `${SEED_FOLDER}/${INSTALL_SETTINGS}`, text: settingsOf({ disk: rule }, true) },
+  ];
+  const handover = { seed, user: wish.seed.user, authorizedKeys, networks: installerNetworks(network) };
+  return { disk, handover, mark, leased: nodeNetwork(network) === 'dhcp' };
+}
+
+/** An estimate. The installer counts the files. */
+function assertRoom(said: (name: string) => string, disk: Disk, disc: Disc): void {
+  const [block = 0, blocks = 0, free = 0, inodes = 0, freeInodes = 0] = said('usage').split(' ').map(Number);
+  const replaced = (said('replaced').match(/^\d+/gm) ?? []).reduce((sum, bytes) => sum + Number(bytes), 0);
+  const usage = {
+    bytes: Math.max(0, (blocks - free) * block - replaced),
+    files: inodes - freeInodes,
+    freeBytes: Math.max(0, free * block - (said('sent') === '' ? disc.file.bytes : 0)),
+  };
+  const lack = lackOfRoom(usage, disk.size, disc.stateOffset ?? disc.smallestDisk);
+  if (lack !== undefined) throw no('room', lack.message, lack.fix);
+}
+
 /** By the installer's own rules. It judges again, and then also reads the disks themselves. */
-function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machine, smallest: number) {
+function diskOf(
+  said: (name: string) => string,
+  { disk: rule = {}, wipe }: Machine,
+  smallest: number,
+  takeOver = false,
+) {
   // Also in a drive for discs, which is no disk.
-  if (new RegExp(`"label": ?"${SEED_LABEL}"`, 'i').test(said('devices')))
+  if (!takeOver && new RegExp(`"label": ?"${SEED_LABEL}"`, 'i').test(said('devices')))
     throw no(
       'seed',
       `it has a volume labelled ${SEED_LABEL}, which the node would mistake for its seed`,
@@ -155,7 +200,11 @@ function diskOf(said: (name: string) => string, { disk: rule = {}, wipe }: Machi
   // Nothing uses them once the old system has stopped.
   const disks = parseLsblk(said('devices')).map((disk) => ({ ...disk, uses: [] }));
   const resolved = rule.path === undefined ? {} : { [rule.path]: said('resolved') || rule.path };
-  const choice = chooseDisk(disks, { disk: rule, wipe }, { smallest, medium: [], resolved });
+  const choice = chooseDisk(
+    disks,
+    { disk: rule, wipe, take_over: takeOver },
+    { smallest, medium: [], resolved },
+  );
   const { chosen: disk, reason = '', fix = '' } = choice;
   const evidence = diskScreen(choice).join('\n');
   if (disk === undefined)

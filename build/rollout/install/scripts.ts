@@ -10,9 +10,13 @@ export const MARK = '# rollout install: ';
 
 export const WATCHING: RemoteProgram = { script: script('install-watch.sh'), whenAlone: 'end' };
 
-/** @param diskPath of the rule for the disk, if it has one */
-export function looking(diskPath = ''): RemoteProgram {
-  return { script: script('install-look.sh'), args: [diskPath], whenAlone: 'end' };
+/** @param diskPath of the rule for the disk, if it has one @param takeOverBy also measure the root */
+export function looking(diskPath = '', takeOverBy?: Disc): RemoteProgram {
+  return {
+    script: script('install-look.sh'),
+    args: [diskPath, takeOverBy?.file.sha256 ?? ''],
+    whenAlone: 'end',
+  };
 }
 
 /** Until its last line it leaves the machine as it is. @param archive see initramfs.ts */

@@ -7,5 +7,5 @@ if [ -d /etc/clusteros/kexec ]; then
   fact installer sh -c 'systemctl --quiet is-failed clusteros-installer.service && echo failed || echo running'
   fact log tail -n 12 /etc/clusteros/kexec/log
 else
-  fact mark sed -n 's/^# rollout install: //p' /var/lib/clusteros/seed/meta-data
+  fact mark sed -n 's/^# rollout install: //p' /var/lib/clusteros/seed/meta-data /var/lib/clusteros/taken-over
 fi
