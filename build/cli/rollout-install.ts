@@ -8,6 +8,7 @@ import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { notADisc, readDisc } from '../rollout/install/disc.ts';
 import { type Installed, install } from '../rollout/install/install.ts';
+import { untilOneIsDown } from '../rollout/install/one-down.ts';
 import { grouped } from '../rollout/outputs.ts';
 import type { SentFile } from '../rollout/ssh.ts';
 import { readPublicKey } from '../trust/sign-key.ts';
@@ -46,7 +47,12 @@ export function addInstall(family: Command, context: Context): void {
         .argParser(seconds)
         .default(900, '15m'),
     )
-    .action((image: string, flags: InstallFlags) => installAll(context, image, flags));
+    .action((image: string, flags: InstallFlags, command: Command) => {
+      // These machines are a running cluster, which needs its quorum.
+      const oneByOne =
+        flags.takeOver && !flags.check && command.getOptionValueSource('parallel') === 'default';
+      return installAll(context, image, oneByOne ? { ...flags, parallel: 1 } : flags);
+    });
 }
 
 function seconds(text: string): number {
@@ -68,8 +74,12 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
     waitMs: flags.wait * 1000,
     signal: context.signal,
   };
+  const guarded = options.takeOver ? untilOneIsDown() : undefined;
   await onMachines(context, flags, {
-    work: (ssh, machine, report) => install(ssh, machine, options, report),
+    work: (ssh, machine, report) => {
+      const work = (): Promise<Installed> => install(ssh, machine, options, report);
+      return guarded?.(machine.name, work) ?? work();
+    },
     say: ({ outcome }) => outcome,
     text: (answers) =>
       grouped(answers.map(({ name, value }) => ({ name, text: `: ${linesOf(value).join('\n  ')}` }))),

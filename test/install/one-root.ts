@@ -85,7 +85,7 @@ export function machineOn(file: string, more: { seed?: string; medium?: DiskSpec
     name: NAME,
     folder: `${file}.machine`,
     firmware: 'bios',
-    memoryMiB: 2560,
+    memoryMiB: 3072,
     seed: more.seed,
     moreDisks: more.medium === undefined ? [disk] : [disk, more.medium],
     network: [{ kind: 'user', isolated: true, guestPorts: [22] }],

@@ -5,6 +5,7 @@ import { OperatorError } from '../../errors.ts';
 import { checkInventory } from '../inventory.ts';
 import type { Machine } from '../machine.ts';
 import { follow } from './follow.ts';
+import { untilOneIsDown } from './one-down.ts';
 import { planInstall, settingsToRetry, type Wish } from './plan.ts';
 
 const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'B'.repeat(43)}`;
@@ -171,4 +172,40 @@ test('the advice for a used disk without a serial is wipe: all in the inventory'
   assert.throws(() => plan({ devices: disks({}) }, { wipe: undefined }), {
     fix: /in the inventory, wipe: all$/,
   });
+});
+
+test('a takeover sends no key and no leave to wipe, and refuses a full disk beforehand', () => {
+  const children = ['bios-boot', 'esp', 'root'].map((name) => ({ name, type: 'part', partlabel: name }));
+  const node = {
+    agent: '/usr/local/bin/node-agent',
+    devices: disks({ serial: 'S1', children }, { name: 'sr0', type: 'rom', label: 'CIDATA' }),
+    usage: '1000 500000000 400000000 9000 8000',
+    replaced: '1000000000\t/usr',
+  };
+  const wish = { takeOver: true };
+  const { handover, mark } = plan(node, {}, wish);
+  assert.deepEqual(
+    handover.seed.map(({ text }) => parse(text)),
+    [null, { unattended: true, disk: { serial: 'S1' }, take_over: true }],
+  );
+  assert.notEqual(mark, plan().mark);
+  assert.deepEqual(parse(settingsToRetry(MACHINE, true)), {
+    unattended: true,
+    disk: MACHINE.disk,
+    take_over: true,
+  });
+  assert.throws(() => plan(node), { fix: /--take-over/ });
+  assert.throws(() => plan({}, {}, wish), /no disk to take over/);
+  assert.throws(
+    () => plan({ ...node, usage: '1000 500000000 200500000 9000 8000' }, {}, wish),
+    /keeping 299 GB requires 311 GB free on the old root, which has 200 GB/,
+  );
+});
+
+test('takeovers continue after a refusal, and stop after a node that is down', async () => {
+  const guarded = untilOneIsDown();
+  const failing = (code: string) => () => Promise.reject(new OperatorError({ code, message: code }));
+  await assert.rejects(guarded('a', failing('install.room')), /install.room/);
+  await assert.rejects(guarded('b', failing('install.lost')), /install.lost/);
+  await assert.rejects(guarded('c', assert.fail), /b has not come back/);
 });

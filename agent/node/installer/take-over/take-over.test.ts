@@ -112,7 +112,7 @@ test('stopped in every step, a takeover is finished even by a seed that says wip
   const old = `${HOME}; stat --file-system --format %f .`;
   const before = inPartition(disk, 3, old);
   assert.ok(before.startsWith(home));
-  for (const afterMs of [40, 80, 160, 320]) {
+  for (const afterMs of [30, 60, 120, 200]) {
     await assert.rejects(run(TAKE_OVER, /^Copying/, afterMs), /cut/);
     assert.equal(inPartition(disk, 3, old), before);
   }
@@ -128,6 +128,16 @@ test('stopped in every step, a takeover is finished even by a seed that says wip
   await assert.rejects(run(), /started with roots of 64MiB, and this image has 65MiB/);
   edit('"length":68157440', '"length":67108864');
   assert.equal((await run('unattended: true\nwipe: all\n'))?.after, 'poweroff');
+  assertKept();
+});
+
+test('after a power cut during the copy, its room is free again and a rerun finishes', DEEP, async (t) => {
+  const { disk, run, assertKept } = prepare(t);
+  // The disk as it is while mounted, with the nameless file open.
+  const copying = 'exec 3>copy; fallocate --length 250M copy; rm copy; sync -f .';
+  inPartition(disk, 3, `${copying}; cp ${disk.file} ${disk.file}.cut; exec 3>&-`, 'rw');
+  execFileSync('dd', [`if=${disk.file}.cut`, `of=${disk.path}`, 'bs=4M', 'conv=fsync', 'status=none']);
+  await run();
   assertKept();
 });
 
