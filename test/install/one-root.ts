@@ -37,7 +37,7 @@ getent passwd clusteros student
 runuser -u clusteros -- sudo -n id -u
 ip -4 -o address show dev lan0 scope global permanent | grep -o 'inet [^ ]*'`;
 
-export interface OneRoot {
+interface OneRoot {
   readonly disk: string;
   /** The private SSH key of the account `clusteros`. */
   readonly key: string;
