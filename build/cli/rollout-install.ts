@@ -3,10 +3,12 @@ import * as path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { printable } from '../../agent/base/terminal/table.ts';
 import { parseDuration } from '../../agent/interface/api/since.ts';
+import { KEPT } from '../../agent/node/installer/screens.ts';
 import { loadDefinition } from '../definition/load.ts';
 import { OperatorError } from '../errors.ts';
 import { notADisc, readDisc } from '../rollout/install/disc.ts';
 import { type Installed, install } from '../rollout/install/install.ts';
+import { untilOneIsDown } from '../rollout/install/one-down.ts';
 import { grouped } from '../rollout/outputs.ts';
 import type { SentFile } from '../rollout/ssh.ts';
 import { readPublicKey } from '../trust/sign-key.ts';
@@ -20,6 +22,7 @@ import { findingLine } from './verify.ts';
 interface InstallFlags extends SeedFlags {
   readonly check?: true;
   readonly reinstall?: true;
+  readonly takeOver?: true;
   readonly sshKey?: readonly string[];
   readonly signedBy?: string;
   /** Seconds. */
@@ -32,6 +35,11 @@ export function addInstall(family: Command, context: Context): void {
     .argument('<image>', 'an image built with --target iso')
     .option('--check', 'show which disk would be erased, without changing anything')
     .option('--reinstall', 'also erase nodes that run another image or belong to another cluster')
+    .addOption(
+      new Option('--take-over', 'keep the node and /home of a disk with one root; erase nothing').conflicts(
+        'reinstall',
+      ),
+    )
     .option('--ssh-key <file...>', 'additional public SSH keys that may log in')
     .option('--signed-by <file>', 'require a valid signature of the image by this public key')
     .addOption(
@@ -39,7 +47,12 @@ export function addInstall(family: Command, context: Context): void {
         .argParser(seconds)
         .default(900, '15m'),
     )
-    .action((image: string, flags: InstallFlags) => installAll(context, image, flags));
+    .action((image: string, flags: InstallFlags, command: Command) => {
+      // These machines are a running cluster, which needs its quorum.
+      const oneByOne =
+        flags.takeOver && !flags.check && command.getOptionValueSource('parallel') === 'default';
+      return installAll(context, image, oneByOne ? { ...flags, parallel: 1 } : flags);
+    });
 }
 
 function seconds(text: string): number {
@@ -52,16 +65,21 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
   context.stopWithin(FINISH_MS);
   const definition = await loadDefinition(context.globals().definition);
   const options = {
-    seed: await seedInput(definition, flags, context.note),
+    seed: await seedInput(definition, flags.takeOver ? { ...flags, key: false } : flags, context.note),
     disc: await readDisc(await verified(image, flags.signedBy)),
     meshRange: definition.node.mesh.range,
     reinstall: flags.reinstall === true,
+    takeOver: flags.takeOver === true,
     onlyCheck: flags.check === true,
     waitMs: flags.wait * 1000,
     signal: context.signal,
   };
+  const guarded = options.takeOver ? untilOneIsDown() : undefined;
   await onMachines(context, flags, {
-    work: (ssh, machine, report) => install(ssh, machine, options, report),
+    work: (ssh, machine, report) => {
+      const work = (): Promise<Installed> => install(ssh, machine, options, report);
+      return guarded?.(machine.name, work) ?? work();
+    },
     say: ({ outcome }) => outcome,
     text: (answers) =>
       grouped(answers.map(({ name, value }) => ({ name, text: `: ${linesOf(value).join('\n  ')}` }))),
@@ -93,6 +111,7 @@ function linesOf(result: Installed): string[] {
   if (result.outcome === 'checked')
     return [
       `would install to ${result.disk}`,
+      ...(result.takesOver ? [`keeps ${KEPT}`] : []),
       ...result.erases.map((what) => `erases ${printable(what)}`),
       ...(result.leased ? ["the node will use DHCP: reserve the machine's address on the DHCP server"] : []),
     ];
