@@ -33,7 +33,7 @@ const UNVERIFIED: Readonly<
       mariadb-client mariadb-server-core munge nfs-kernel-server nftables openmpi-bin qemu-guest-agent quota
       rsync serf slurm-client slurmctld slurmdbd sudo tzdata udev wireguard-go`),
     unknown: words(`
-      libopenmpi-dev nano systemd-sysv wireguard-tools wireless-regdb`),
+      libopenmpi-dev nano restic systemd-sysv wireguard-tools wireless-regdb`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target
@@ -47,7 +47,7 @@ const UNVERIFIED: Readonly<
       linux-image-virtual make mariadb-client munge nano netbase netplan.io pkgconf qemu-guest-agent quota
       rsync slurm-client slurmctld slurmd systemd-sysv tzdata`),
     unknown: words(`
-      wireguard-go wireguard-tools wireless-regdb`),
+      restic wireguard-go wireguard-tools wireless-regdb`),
     files: words(`
       /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /usr/lib/shim/mmx64.efi
       /usr/lib/shim/shimx64.efi.signed.latest /usr/lib/systemd/system/cloud-init.target

@@ -38,6 +38,7 @@ export * as programs from './host/programs.ts';
 export * as serviceSocket from './host/service-socket.ts';
 export * as smallFiles from './host/small-files.ts';
 export * as stableRead from './host/stable-read.ts';
+export { standardInput } from './host/standard-input.ts';
 export * as tcp from './host/tcp.ts';
 export * as terminal from './host/terminal.ts';
 export * as udpEcho from './host/udp-echo.ts';

@@ -14,7 +14,7 @@ import { defineLayer } from '../folder.ts';
 export const home = defineLayer(new URL('./files', import.meta.url), {
   name: 'home',
   summary: 'shared home directories over NFS',
-  packages: { all: ['nfs-kernel-server', 'quota', 'rsync'] },
+  packages: { all: ['nfs-kernel-server', 'quota', 'restic', 'rsync'] },
   modules: ['nfsd', 'nfsv4'],
   units: [
     // The agent starts what is needed.

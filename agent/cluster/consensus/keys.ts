@@ -5,6 +5,9 @@ import type { EtcdClient } from '../etcd/types.ts';
 export const GENESIS_KEY = `${PREFIX}genesis`;
 export const wishKey = (wish: Wish, id: string) => `${PREFIX}${wish}/${id}`;
 
+/** Keys of the agents that no relay shows to workers: a relay of any version passes only `/clusteros/`. */
+export const CORE_ONLY = '/clusteros-core/v1/';
+
 const WISHES = ['leaving', 'evicted', 'lost'] as const;
 /** Why a node should not be a member: it leaves, was evicted, or has lost its data. */
 export type Wish = (typeof WISHES)[number];

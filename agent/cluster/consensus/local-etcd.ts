@@ -108,7 +108,7 @@ export function createLocalEtcd(paths: Paths, units: Units): LocalEtcd {
 }
 
 /** The version of the program that will start. {@link Units.start} reports a missing one, with what to install. */
-async function installedRelease(): Promise<EtcdRelease> {
+export async function installedRelease(): Promise<EtcdRelease> {
   const printed = await programs.run([ETCD, '--version']).catch((error: unknown) => {
     if (programs.isMissing(error)) return undefined;
     throw error;

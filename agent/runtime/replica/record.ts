@@ -11,7 +11,7 @@ export const recordKey = (role: string) => `${STATES}${role}`;
 
 const MOST_COPIES = 16;
 
-const schema = wholeSchema.extend({
+export const commitSchema = wholeSchema.extend({
   /** Of the last holder, written before its units started. */
   epoch: z.string().regex(/^\d{1,20}$/),
   /** Position of the generation's last pack; '' while no holder has committed one. */
@@ -23,7 +23,7 @@ const schema = wholeSchema.extend({
 });
 
 /** What counts as the state of a role: the one generation that its next holder begins with. */
-export type CommitRecord = z.infer<typeof schema>;
+export type CommitRecord = z.infer<typeof commitSchema>;
 
 /** Who has a generation, with those who have it since. Pure. */
 export function joinCopies(copies: readonly string[], more: readonly string[]): string[] {
@@ -40,7 +40,7 @@ export interface SeenRecord {
 export async function readRecord(client: Pick<EtcdClient, 'range'>, role: string): Promise<SeenRecord> {
   const [kv] = (await client.range(recordKey(role))).kvs;
   if (kv === undefined) return { mod: '0' };
-  const record = parseValue(schema, kv.value);
+  const record = parseValue(commitSchema, kv.value);
   if (record !== undefined) return { record, mod: kv.modRevision };
   // To begin without a state because of this would lose it.
   throw new AgentError({

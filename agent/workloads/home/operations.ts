@@ -11,6 +11,7 @@ import {
 } from '../../runtime/contract/operation.ts';
 import { awaitRegistry } from '../../runtime/contract/preconditions.ts';
 import type { Service } from '../../runtime/contract/service.ts';
+import { progressIn } from '../backup/progress.ts';
 import { gatherHomes, showGather } from './gather.ts';
 import { type HomeRecord, homeRecord, lasting, recordIn } from './move.ts';
 import { findServer, nodesIn } from './plan.ts';
@@ -43,6 +44,11 @@ export const moveHome = defineOperation({
     const { record, view } = currentHome(context);
     const keep = createKeep(context.etcd);
     const next = { ...lasting(record), ...afterRequest(record, view.server, to, copy) };
+    const { progress, revision } = progressIn(context.get('registry'), 'backup-homes');
+    // Backups of the empty server would expire those of the lost one.
+    const pauses = !copy && to.id !== view.server && progress?.last !== undefined;
+    if (pauses && !(await keep('backup-homes', { ...progress, paused: true }, revision)))
+      throw notMoved('a backup started or ended at the same time', 'retry');
     if (await keep('home', next, view.revision)) return view;
     throw notMoved('another move changed at the same time', 'retry');
   },

@@ -7,6 +7,7 @@ import { answers } from './answers.ts';
 import { createClockSteps } from './clock-steps.ts';
 import { PORTS } from './config.ts';
 import { type Ask, removeDeparted } from './departed.ts';
+import { createHomesPause } from './homes-pause.ts';
 import { createKeyPause } from './key-pause.ts';
 import { CONTROLLER, CONTROLLER_ADDRESS } from './node.ts';
 import { configFile, STATE, slurm, stateFolder } from './programs.ts';
@@ -52,6 +53,7 @@ export function createSlurmController(): Role {
   /** Default memory of a job, as last configured in this slurmctld. */
   let share: number | undefined;
   const configuration = createConfiguration(stateFolder);
+  const homes = createHomesPause(configuration);
   const pause = createKeyPause();
   let steps = createClockSteps();
   let submitUnlaunched = createSubmitUnlaunched();
@@ -118,7 +120,10 @@ export function createSlurmController(): Role {
       nextJob = last + (crashed ? NUMBERS_AHEAD : 1);
       const restored = { takenAt, lastJob: reason === undefined ? last : undefined };
       crash = crashed ? await putScriptsAside(stateFolder(context), restored) : undefined;
-      await configuration.write(context, { closed: crashed, firstJob: crashed ? nextJob : undefined });
+      await configuration.write(context, {
+        closed: homes.begin(context) || crashed,
+        firstJob: crashed ? nextJob : undefined,
+      });
       await speakAsThisNode(context, signal);
     },
     units: ({ fence, paths }) => [
@@ -132,11 +137,12 @@ export function createSlurmController(): Role {
       pause.begin(signal);
       if (crash !== undefined) {
         unasked = await recover({ context, crash, strays, submitUnlaunched }, signal);
-        await configuration.write(context, { closed: false, firstJob: nextJob });
+        await configuration.write(context, { closed: homes.isClosed(), firstJob: nextJob });
         crash = undefined;
       }
       while (!signal.aborted) {
         const beganMs = clock.monotonicMs();
+        await homes.follow(context, nextJob, signal);
         // One command that hangs ends no more than this look.
         await lookAll(context, signal).catch((error) => expected(error, 'program.'));
         const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, (clock.monotonicMs() - beganMs) * REST));

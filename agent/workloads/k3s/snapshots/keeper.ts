@@ -30,23 +30,27 @@ export interface KubeSnapshots {
 
 const [LOOK_MS, REST_MS] = [10_000, 1_000];
 const LIMIT = 4 * 1024;
+const TOKENS = 'tokens.json';
 
 /** Not among the snapshots of the cluster. */
 export function kubeFolder({ state }: Pick<Paths, 'state'>): string {
   return path.join(state, 'k3s');
 }
 
+/** See {@link KubeSnapshots.tokens}. */
+export async function heldTokens(paths: Paths, cluster: string): Promise<Tokens | undefined> {
+  const own = tokensSchema.safeParse(await readMembership(paths)).data;
+  const copied = await readRecord(path.join(kubeFolder(paths), TOKENS), LIMIT, tokensSchema);
+  return [own, copied].find((known) => known?.cluster === cluster);
+}
+
 export function createKubeSnapshots({ paths, channel, get, log }: KeeperDeps): KubeSnapshots {
   const folder = kubeFolder(paths);
   const { data } = placesIn(paths);
-  const tokensFile = path.join(folder, 'tokens.json');
+  const tokensFile = path.join(folder, TOKENS);
   let isClean = false;
 
-  const tokens = async (cluster: string): Promise<Tokens | undefined> => {
-    const own = tokensSchema.safeParse(await readMembership(paths)).data;
-    const copied = await readRecord(tokensFile, LIMIT, tokensSchema);
-    return [own, copied].find((known) => known?.cluster === cluster);
-  };
+  const tokens = (cluster: string) => heldTokens(paths, cluster);
   const keep = (next: Tokens) => files.writeDurable(tokensFile, `${JSON.stringify(next)}\n`, 0o600);
   const keeper = createSnapshotKeeper(
     {

@@ -2,6 +2,7 @@ import { expected } from '../../../base/errors.ts';
 import { clock } from '../../../base/host.ts';
 import { until } from '../../../runtime/contract/poll.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
+import { awaitsHomes } from '../../backup/progress.ts';
 import type { Ask } from '../departed.ts';
 import { configFile, slurm, stateFolder as stateFolderOf } from '../programs.ts';
 import type { Ended } from './ended.ts';
@@ -117,6 +118,7 @@ export async function recover(
   await clock.pause(SETTLE_MS, signal);
   // If it fails here, the next look does it.
   await submitUnlaunched(context, signal).catch((error) => expected(error, 'program.'));
+  if (awaitsHomes(context.view.get('registry'))) return unasked;
   if (!(await until(() => openPartitions(ask), ANSWER_MS, signal))) throw noAnswer();
   return unasked;
 }
@@ -130,7 +132,7 @@ function allTold(states: string): boolean {
 }
 
 /** @returns whether slurmctld has answered each time */
-async function openPartitions(ask: Ask): Promise<boolean> {
+export async function openPartitions(ask: Ask): Promise<boolean> {
   const shown = await ask('sinfo', '--noheader', '--format=%R');
   for (const name of new Set(shown?.split('\n').filter(Boolean))) {
     if ((await ask('scontrol', 'update', `partitionname=${name}`, 'state=UP')) === undefined) return false;

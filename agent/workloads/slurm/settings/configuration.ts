@@ -36,7 +36,7 @@ interface Start {
 }
 
 /** slurm.conf on the node that holds the controller. An operator's mistake never keeps the queue from running. */
-interface Configuration {
+export interface Configuration {
   /** Before slurmctld starts: with those settings alone that a slurmctld has taken before. */
   write(context: RoleContext, start: Start): Promise<void>;
   /** Apply the current settings to the running slurmctld, and leave out what it refuses. */
