@@ -71,7 +71,11 @@ test('a scheduled backup restores the same cluster on empty machines', {
     const homes = { repository: `sftp:keeper@${vault.address}:homes`, keep: 2 };
     const backup = { to: `keeper@${vault.address}:my backups`, recipients, keep: 2, hours: 0.01, homes };
     await configure([a, b, c], { ...backup, homes: {} });
-    await shows(b, 'node-agent status || true', /cluster: none yet; failed on node\d: .*Permission denied/);
+    await shows(
+      b,
+      'node-agent status || true',
+      /cluster: none yet; failed on node\d: .*Permission\s+denied/s,
+    );
     await vault.writeFile('/home/keeper/.ssh/authorized_keys', await sh(a, 'node-agent backup ssh-key'));
     await sh(vault, 'mkdir "/home/keeper/my backups"; chown -R keeper /home/keeper');
     await configure([a, b, c], backup);
@@ -107,9 +111,9 @@ test('a scheduled backup restores the same cluster on empty machines', {
     );
     await settled(fresh, SOON);
     await configure(fresh, { ...backup, hours: 24 });
-    await shows(first, 'node-agent status || true', /homes: .*jobs wait/);
+    await shows(first, 'node-agent status || true', /homes: .*jobs\s+wait/s);
     await sh(second, 'scontrol release 2');
-    await shows(second, 'node-agent status || true', /^(?!.*recovering the queue)/s);
+    await shows(second, 'node-agent status || true', /0 jobs running, 1 pending; nodes: 3 idle/);
     await shows(second, 'squeue -h -j 2 -o %r', /PartitionDown/);
     await sh(first, 'node-agent backup homes restore --yes');
     assert.equal(await sh(second, 'stat -c %U ~alice/thesis; cat ~alice/thesis'), 'alice\ndraft\n');
@@ -132,10 +136,8 @@ async function install(cluster: DockerCluster): Promise<[DockerMachine, DockerMa
 }
 
 async function configure(machines: readonly Machine[], backup: object): Promise<void> {
-  for (const machine of machines) {
-    const { config } = machine.paths;
-    await sh(machine, `sed -i /^backup:/d ${config}; echo 'backup: ${JSON.stringify(backup)}' >>${config}`);
-  }
+  const text = JSON.stringify({ cluster: { name: 'cosbackup' }, backup });
+  for (const machine of machines) await machine.writeFile(machine.paths.config, text, 0o600);
 }
 
 async function useCluster(node: Machine): Promise<void> {

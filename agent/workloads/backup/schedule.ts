@@ -20,7 +20,8 @@ const LOOK_MS = 10_000;
 const COMMANDS = { backup: ['backup', 'run'], 'backup-homes': ['backup', 'homes', 'run'] } as const;
 
 export function scheduleController(context: ServiceContext): Controller {
-  const { get, units, etcd } = context;
+  const { get, units, etcd, paths } = context;
+  const environment = { CLUSTEROS_STATE_DIR: paths.state, CLUSTEROS_RUN_DIR: paths.run };
   const dueSince = new Map<Job, number>();
 
   async function tend(job: Job, me: string): Promise<void> {
@@ -43,7 +44,12 @@ export function scheduleController(context: ServiceContext): Controller {
     if (!isDue(schedule, progress, at)) return void dueSince.delete(job);
     const nowMs = clock.monotonicMs();
     if (nowMs - dueSince.getOrInsert(job, nowMs) < turnMs(schedule, progress, me) || !(await claim())) return;
-    await units.start({ name, argv: [...processes.selfArgv(), ...COMMANDS[job]], configDigest: job });
+    await units.start({
+      name,
+      argv: [...processes.selfArgv(), ...COMMANDS[job]],
+      environment,
+      configDigest: job,
+    });
   }
 
   return {

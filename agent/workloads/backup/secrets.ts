@@ -1,16 +1,15 @@
 /** By which the cluster reaches its backups. They are in etcd, so every backup contains them, and no key rotation changes them. */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { parseValue } from '../../base/records/records.ts';
+import { AgentError } from '../../base/errors.ts';
+import { parseValue, VALUE_LIMIT } from '../../base/records/records.ts';
 import { CORE_ONLY } from '../../cluster/consensus/keys.ts';
 import { defineOperation, type OperationContext } from '../../runtime/contract/operation.ts';
 import { notNow } from '../../runtime/contract/preconditions.ts';
 
 const KEY = `${CORE_ONLY}backup`;
 
-const credentials = z
-  .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string())
-  .refine((it) => Buffer.byteLength(JSON.stringify(it)) <= 6_000, 'expected at most 6000 bytes');
+const credentials = z.record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string());
 
 const secretsSchema = z.object({
   /** In the names of its files: a reinstalled cluster must not expire the backups of the lost one. */
@@ -33,10 +32,15 @@ export const backupSecrets = defineOperation({
   async handle(context: OperationContext, request): Promise<Secrets> {
     const secrets = await ensureSecrets(context);
     if (request.credentials === undefined) return secrets;
-    const next = {
-      ...secrets,
-      credentials: credentials.parse({ ...secrets.credentials, ...request.credentials }),
-    };
+    const next = { ...secrets, credentials: { ...secrets.credentials, ...request.credentials } };
+    if (Buffer.byteLength(JSON.stringify(next)) > VALUE_LIMIT) {
+      throw new AgentError({
+        code: 'backup.credentials',
+        exit: 'usage',
+        message: 'the credentials exceed 8 KiB',
+        fix: 'set unused variables to an empty value',
+      });
+    }
     await context.etcd.put(KEY, JSON.stringify(next));
     return next;
   },

@@ -2,7 +2,13 @@ import * as path from 'node:path';
 import { parsePlace } from '../../../base/config/backup.ts';
 import { AgentError } from '../../../base/errors.ts';
 import { fileStream, files } from '../../../base/host.ts';
-import { type Context, call, type Options, printResult } from '../../../interface/cli/context.ts';
+import {
+  type Context,
+  call,
+  type Options,
+  printResult,
+  withoutAnswer,
+} from '../../../interface/cli/context.ts';
 import { takeSnapshot } from '../../../interface/operations/recovery.ts';
 import { needRoom } from '../../../runtime/contract/disk-space.ts';
 import { notNow } from '../../../runtime/contract/preconditions.ts';
@@ -36,7 +42,8 @@ export async function backupCreate(
       bytes: await writeBackup(file, work.folder, manifest, lock, work.signal),
     };
   });
-  await call(context, recordBackup, { job: 'backup', place: `${view.node}:${file}` });
+  // The file is good even if the quorum is lost now.
+  await call(context, recordBackup, { job: 'backup', place: `${view.node}:${file}` }).catch(withoutAnswer);
   printResult(
     context,
     options,

@@ -2,7 +2,6 @@
 import { VOLUME } from '../../../base/config/home.ts';
 import { KEYS, PREFIX, STATES } from '../../../base/records/keys.ts';
 import { parseValue } from '../../../base/records/records.ts';
-import { GENESIS_KEY } from '../../../cluster/consensus/keys.ts';
 import type { Op } from '../../../cluster/etcd/types.ts';
 import { epochFrom } from '../../../runtime/replica/position.ts';
 import { recordKey } from '../../../runtime/replica/record.ts';
@@ -42,7 +41,7 @@ export function rewriteFor(
     ...[...OF_MACHINES.map((name) => PREFIX + name), STATES].map(
       (key): Op => ({ kind: 'delete', key, prefix: true }),
     ),
-    ...[GENESIS_KEY, RESTORE_LOCK, KEYS.kept(SERVER), ...Object.values(site.nodes).map(KEYS.evicted)].map(
+    ...[RESTORE_LOCK, KEYS.kept(SERVER), ...Object.values(site.nodes).map(KEYS.evicted)].map(
       (key): Op => ({ kind: 'delete', key }),
     ),
     ...labels,
