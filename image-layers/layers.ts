@@ -4,6 +4,7 @@ import { accounts } from './accounts/layer.ts';
 import { HOST_PACKAGES, LEFT_TO_HOST } from './adopted.ts';
 import { agent } from './agent/layer.ts';
 import { awake } from './awake/layer.ts';
+import { backup } from './backup/layer.ts';
 import { base } from './base/layer.ts';
 import { clock } from './clock/layer.ts';
 import { consensus } from './consensus/layer.ts';
@@ -69,6 +70,7 @@ const LAYERS = [
   { layer: roles },
   { layer: nodeMetrics },
   { layer: gateway },
+  { layer: backup },
   { layer: slurm, option: 'slurm' },
   { layer: accounting, option: 'accounting' },
   { layer: tools, option: 'tools', imageOnly: true },

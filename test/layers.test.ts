@@ -48,6 +48,7 @@ const ROOMS = [
     'build/release.ts',
     'build/docker',
     'build/rollout',
+    'build/outdated',
   ],
   ...['build/cli', 'build/main.ts', 'pulumi'],
 

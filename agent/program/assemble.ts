@@ -183,7 +183,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const keep = createKeep(client);
   const quorumMs = () => quorumMsOf(pace());
   const context: ServiceContext = {
-    ...{ paths, log, ask, units, quorumMs, get: store.get, channel: discovery.channel },
+    ...{ paths, log, ask, units, again, quorumMs, get: store.get, channel: discovery.channel },
     etcd: createRetryingClient(client, quorumMs),
     members: () => snapshot.view().members,
     drain: () => every.drain(stop),

@@ -2,9 +2,11 @@ import { clock, processes } from '../base/host.ts';
 import { createLog } from '../base/log.ts';
 import { serviceManager } from '../base/systemd.ts';
 import { VERSION } from '../base/version.ts';
+import { unitsFor } from '../cluster/engine/choose-units.ts';
 import { AGAIN } from '../cluster/engine/controller.ts';
 import { refuseSecondAgent } from '../interface/api/server.ts';
 import type { Context, Options } from '../interface/cli/context.ts';
+import { SERVICES } from '../workloads/workloads.ts';
 import { startCluster } from './assemble.ts';
 import { runDaemon } from './daemon.ts';
 import { finishReset } from './finish-reset.ts';
@@ -26,6 +28,8 @@ export async function start(
   while (!stop.aborted) {
     const alive = clock.every(manager.watchdogMs ?? 60_000, () => void manager.notify('WATCHDOG=1'));
     await finishReset({ paths, environment, log });
+    for (const service of SERVICES)
+      await service.beforeStart?.({ paths, log, units: unitsFor(paths, environment) });
     alive();
     const round = new AbortController();
     const end = AbortSignal.any([stop, round.signal]);

@@ -1,6 +1,6 @@
 import type { Service } from '../runtime/contract/service.ts';
 import type { NodeWorkload, Role, Workload } from '../runtime/contract/workload.ts';
-import { backupService } from './backup/service.ts';
+import { createBackupService } from './backup/service.ts';
 import { createLanAddress } from './gateway/lan-address.ts';
 import { createGateway } from './gateway/workload.ts';
 import { home } from './home/workload.ts';
@@ -27,7 +27,7 @@ export const WORKLOADS: readonly Workload[] = [
 /** What runs inside the agent: for a workload, or for the upkeep of the cluster. */
 export const SERVICES: readonly Service[] = [
   ...WORKLOADS.flatMap(({ service }) => service ?? []),
-  backupService,
+  createBackupService(WORKLOADS),
   upgradeService,
 ];
 

@@ -9,6 +9,7 @@ import { OperatorError } from '../errors.ts';
 import { notADisc, readDisc } from '../rollout/install/disc.ts';
 import { type Installed, install } from '../rollout/install/install.ts';
 import { untilOneIsDown } from '../rollout/install/one-down.ts';
+import { sendLabels } from '../rollout/labels.ts';
 import { grouped } from '../rollout/outputs.ts';
 import type { SentFile } from '../rollout/ssh.ts';
 import { readPublicKey } from '../trust/sign-key.ts';
@@ -76,9 +77,12 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
   };
   const guarded = options.takeOver ? untilOneIsDown() : undefined;
   await onMachines(context, flags, {
-    work: (ssh, machine, report) => {
+    work: async (ssh, machine, report) => {
       const work = (): Promise<Installed> => install(ssh, machine, options, report);
-      return guarded?.(machine.name, work) ?? work();
+      const done = await (guarded?.(machine.name, work) ?? work());
+      // A node that was taken over keeps its own accounts.
+      if (!options.onlyCheck) await sendLabels(ssh, options.takeOver ? machine : { ...machine, user: options.seed.user });
+      return done;
     },
     say: ({ outcome }) => outcome,
     text: (answers) =>

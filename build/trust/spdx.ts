@@ -15,7 +15,7 @@ export function sbomName(artifact: string): string {
 
 /** Artifacts that carry software; a block map says only where it lies in another one. */
 export function withSoftware({ artifacts }: ManifestView): readonly ArtifactView[] {
-  return artifacts.filter(({ file }) => !file.endsWith('.bmap'));
+  return artifacts.filter(({ file }) => !/\.(bmap|index)$/.test(file));
 }
 
 export function sbomText(manifest: ManifestView, artifact: ArtifactView): string {

@@ -33,6 +33,8 @@ export const CONDITIONS: readonly Meaning[] = [
   [['identity.missing'], 'the identity file was removed while the agent was running'],
   [['identity.duplicate'], "another machine has this node's identity (a cloned disk): `reset` this one"],
   [['config.invalid', 'seed.settings'], 'settings are wrong: each mistake with its line'],
+  [['config.cut-off'], "the cluster's network [settings](../guides/settings.md) cut this node off"],
+  [['config.unreadable'], "this agent cannot read the cluster's settings, and uses its last copy"],
   [['seed.cloud-init'], 'cloud-init reports errors: `sudo cloud-init status --long`'],
   [
     ['seed.network'],
@@ -215,6 +217,11 @@ export const CONDITIONS: readonly Meaning[] = [
 ];
 
 export const EVENTS: readonly Meaning[] = [
+  [
+    ['config.applied', 'config.taken-back'],
+    "this node applied or dropped a change of the cluster's settings",
+  ],
+  [['config.restored'], 'a restore brought older settings; the event names a file with the newer ones'],
   [
     [
       'member.joined',

@@ -7,14 +7,20 @@ import type { Operation, OperationContext } from './operation.ts';
 /** The part of a workload that runs inside the agent of every node, also where its program is not installed. */
 export interface Service<Own extends ServiceHooks = ServiceHooks> {
   readonly operations: readonly Operation<ServiceContext & Own>[];
+  /** Called before the agent reads its state, also after {@link ServiceContext.again}. */
+  beforeStart?(context: StartContext): Promise<void>;
   /** Called once per start of the agent. Its operations get the result together with the context. */
   start?(context: ServiceContext): Own;
 }
+
+export type StartContext = Pick<ServiceContext, 'paths' | 'log' | 'units'>;
 
 export interface ServiceContext extends OperationContext {
   readonly channel: PeerChannel;
   readonly ask: Ask;
   readonly units: Units;
+  /** Restart the agent within its process. */
+  again(): void;
   /** See `NodeWorkload.drain`; it expires unless repeated. @returns what still runs on this node */
   drain(): Promise<readonly string[]>;
 }

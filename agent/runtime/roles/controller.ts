@@ -225,7 +225,7 @@ const UNSET: Obstacle = {
   endedBy: 'no action needed; to run it here, change the settings',
 };
 const SHUTS_DOWN: Obstacle = {
-  reason: 'this node is shutting down, or being upgraded',
+  reason: 'this node is starting, shutting down or being upgraded',
   endedBy: 'no action needed',
 };
 const OTHER_CLUSTER: Obstacle = {
