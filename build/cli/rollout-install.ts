@@ -42,7 +42,10 @@ export function addInstall(family: Command, context: Context): void {
       ),
     )
     .option('--ssh-key <file...>', 'additional public SSH keys that may log in')
-    .option('--signed-by <file>', 'require a valid signature of the image by this public key')
+    .option(
+      '--signed-by <file>',
+      'require a valid signature of the image by this public key (default: the release key)',
+    )
     .addOption(
       new Option('--wait <time>', 'how long to wait for a machine that makes no progress')
         .argParser(seconds)
@@ -67,7 +70,7 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
   const definition = await loadDefinition(context.globals().definition);
   const options = {
     seed: await seedInput(definition, flags.takeOver ? { ...flags, key: false } : flags, context.note),
-    disc: await readDisc(await verified(image, flags.signedBy)),
+    disc: await readDisc(await verified(image, flags.signedBy ?? definition.release.public_key)),
     meshRange: definition.node.mesh.range,
     reinstall: flags.reinstall === true,
     takeOver: flags.takeOver === true,
@@ -80,8 +83,8 @@ async function installAll(context: Context, image: string, flags: InstallFlags):
     work: async (ssh, machine, report) => {
       const work = (): Promise<Installed> => install(ssh, machine, options, report);
       const done = await (guarded?.(machine.name, work) ?? work());
-      // A node that was taken over keeps its own accounts.
-      if (!options.onlyCheck) await sendLabels(ssh, options.takeOver ? machine : { ...machine, user: options.seed.user });
+      if (!options.onlyCheck && done.outcome !== 'checked')
+        await sendLabels(ssh, { ...machine, user: done.user });
       return done;
     },
     say: ({ outcome }) => outcome,

@@ -93,7 +93,7 @@ function settingsPage(): string[] {
     `These are the settings of a node. Put them below \`node:\` in \`cluster.yaml\`, in \`clusteros/node.yaml\` of the seed, in
 \`/etc/clusteros/node.yaml\`, or in [variables](#environment-variables). \`cluster.yaml\` does not take \`name\`,
 \`cluster.name\` and \`consensus.bootstrap\` there, and has \`users\` at its top level. Ports and \`mesh.range\` must be the
-same on all nodes.`,
+same on all nodes. [\`node-agent config\`](../guides/settings.md) changes settings in a running cluster.`,
     settingsTable(z.toJSONSchema(settingsSchema, { io: 'input' })),
     '## Environment variables',
     `The variable of a setting is \`CLUSTEROS_\` and its name in upper case, with \`_\` for dots and hyphens:
