@@ -76,6 +76,8 @@ export interface MachineSpec {
    * deadlines however slow the emulation is, and its time of day falls behind. Source: qemu(1), `-icount`.
    */
   readonly countsInstructions?: boolean | undefined;
+  /** Variables of the QEMU process, as `NAME=value`. */
+  readonly environment?: readonly string[] | undefined;
   /** What its battery clock says at each start; the time of this computer when absent. */
   readonly rtcBase?: Date | undefined;
   /** The machine has no serial port, as most laptops: its console stays silent. */
@@ -91,7 +93,9 @@ export interface MachineSpec {
  */
 export function qemuArgv(spec: MachineSpec): string[] {
   return [
-    ...['setsid', 'setpriv', '--pdeathsig', 'KILL', '--', 'qemu-system-x86_64'],
+    ...['setsid', 'setpriv', '--pdeathsig', 'KILL', '--'],
+    ...(spec.environment ? ['env', ...spec.environment] : []),
+    'qemu-system-x86_64',
     ...['-name', `guest=${quote(spec.name)}`, '-nodefaults', '-no-user-config', '-display', 'none'],
     ...['-machine', `q35,smm=${spec.flash?.smm ? 'on' : 'off'},vmport=off`],
     ...acceleration(spec.accel),

@@ -32,6 +32,7 @@ export interface MachineOptions {
   readonly hotPlaces?: number | undefined;
   /** See {@link MachineSpec.countsInstructions}; default false. */
   readonly countsInstructions?: boolean | undefined;
+  readonly environment?: MachineSpec['environment'];
   readonly rtcBase?: MachineSpec['rtcBase'];
   readonly noSerialPort?: MachineSpec['noSerialPort'];
   /** Where the disks live. A private folder that goes with the machine unless given. */
@@ -69,6 +70,7 @@ export async function createMachine(options: MachineOptions): Promise<Machine> {
       throwAway: options.throwAway,
       hotPlaces: options.hotPlaces,
       countsInstructions: options.countsInstructions,
+      environment: options.environment,
       rtcBase: options.rtcBase,
       noSerialPort: options.noSerialPort,
       nics: await Promise.all((options.network ?? []).map((each, index) => nicOf(options.name, each, index))),

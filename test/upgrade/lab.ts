@@ -6,6 +6,7 @@ import { stringify } from 'yaml';
 import type { StatusDocument } from '../../agent/interface/api/view.ts';
 import { writeVolume } from '../../build/assemble/seed/volume.ts';
 import type { FirmwareKind } from '../../qemu/argv.ts';
+import { chooseAccelerator } from '../../qemu/accel.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';
 import { createSwitch } from '../../qemu/network.ts';
@@ -25,6 +26,9 @@ export interface Lab extends AsyncDisposable {
   /** `rollout upgrade` */
   rollOut(bundle: string, ...flags: string[]): ReturnType<Project['tool']>;
 }
+
+/** An idle emulated node needs half a processor for its heartbeats. With a clock at a third of the speed, three fit on two. */
+const SLOW_CLOCK = ['LD_PRELOAD=/usr/$LIB/faketime/libfaketime.so.1', 'FAKETIME=+0 x0.333'];
 
 export const SLOWLY = { deadlineMs: LIMIT_MS, everyMs: 3_000 };
 /** Settings of workloads: SLURM keeps an emulated processor busy. */
@@ -51,8 +55,9 @@ export async function startLab(
       await net.close();
     },
   };
+  const environment = (await chooseAccelerator()).accel === 'tcg' ? SLOW_CLOCK : undefined;
   const settings = {
-    consensus: { timers: 'slowest', expect: nodes.length },
+    consensus: { timers: 'slow', expect: nodes.length },
     workloads: { 'node-metrics': { enabled: false }, page: { enabled: false }, ...workloads },
   };
   try {
@@ -62,7 +67,7 @@ export async function startLab(
         nodes.length > 1 ? [{ kind: 'switch', socket: (await net.plug(name)).socket } as const] : [];
       const network = [{ kind: 'user', isolated: true, guestPorts: [22] } as const, ...lan];
       const [folder, seed] = [path.join(project.folder, name), await seedOf(project, node, settings)];
-      machines.push(await makeNode({ name, firmware, image, folder, seed, network, memoryMiB: 1536 }));
+      machines.push(await makeNode({ name, firmware, image, folder, seed, network, memoryMiB: 1536, environment }));
     }
     const hosts = machines.map((it) => ({ name: it.name, host: '127.0.0.1', port: it.forwarded(22) }));
     writeFileSync(

@@ -21,7 +21,7 @@ export interface Looked {
   readonly imageId: string;
   readonly variant: Header['variant'];
   readonly hasSlots: boolean;
-  readonly hasPinnedKey: boolean;
+  readonly hasKey: boolean;
   /** Its agent has the command `upgrade`. */
   readonly canUpgrade: boolean;
   /** A core node with a quorum. */
@@ -44,7 +44,7 @@ export async function lookAt(ssh: Ssh, machine: Machine): Promise<Looked> {
     imageId: /"id": ?"([^"]*)"/.exec(said('image'))?.[1] ?? 'unknown',
     variant: said('metal') === '' ? 'virtual' : 'metal',
     hasSlots: said('slots') !== '',
-    hasPinnedKey: said('pinned') !== '',
+    hasKey: said('pinned') !== '',
     canUpgrade: /^ +upgrade\b/m.test(said('help')),
     canStart:
       status?.consensus?.quorum === true && !status.members?.some(({ self, core }) => self && core === false),

@@ -76,7 +76,7 @@ export async function rollOutUpgrade(rollout: Rollout): Promise<Result> {
       updateAgent(ssh, machine, agent, () => {}),
     );
   }
-  const unpinned = nodes.filter(({ hasPinnedKey, canUpgrade }) => canUpgrade && !hasPinnedKey);
+  const unpinned = nodes.filter(({ hasKey, canUpgrade }) => canUpgrade && !hasKey);
   if (key !== undefined && !flags.check && unpinned.length > 0)
     await onNodes(rollout, 'pin the release key', unpinned, ({ machine }) => pinKey(ssh, machine, key));
 
