@@ -60,8 +60,10 @@ function prepare(t: TestContext, sector = 512) {
 }
 
 test('a disk with one root keeps its node, and a second run erases nothing', NEEDS, async (t) => {
-  const { disk, run, assertKept } = prepare(t);
+  const { disk, paths, run, assertKept } = prepare(t);
+  writeFileSync(path.join(paths.seed, 'meta-data'), '# rollout install: a b\n');
   assert.equal((await run())?.tookOver, true);
+  assert.equal(inPartition(disk, 5, 'cat clusteros/taken-over'), '# rollout install: a b\n');
   await assert.rejects(run(`${TAKE_OVER}wipe: all\n`), /no disk to take over/);
   assertKept();
   assert.equal(
