@@ -63,7 +63,7 @@ test('a scheduled backup restores the same cluster on empty machines', {
     await useCluster(a);
     await settled([a, b, c], SOON);
     const before = await sh(a, FACTS);
-    assert.match(before, /uid=20001.*BEGIN CERTIFICATE.*2 waits alice PENDING.*1\|ran\|alice/s);
+    assert.match(before, /uid=20001.*BEGIN CERTIFICATE.*\d waits alice PENDING.*\d\|ran\|alice/s);
 
     await sh(vault, 'useradd --create-home --password "*" keeper; age-keygen -o /root/key');
     await sh(vault, SSHD);
@@ -112,13 +112,13 @@ test('a scheduled backup restores the same cluster on empty machines', {
     await settled(fresh, SOON);
     await configure(fresh, { ...backup, hours: 24 });
     await shows(first, 'node-agent status || true', /homes: .*jobs\s+wait/s);
-    await sh(second, 'scontrol release 2');
+    await sh(second, 'scontrol release $(squeue -h -o %i)');
     await shows(second, 'node-agent status || true', /0 jobs running, 1 pending; nodes: 3 idle/);
-    await shows(second, 'squeue -h -j 2 -o %r', /PartitionDown/);
+    await shows(second, 'squeue -h -o %r', /PartitionDown/);
     await sh(first, 'node-agent backup homes restore --yes');
     assert.equal(await sh(second, 'stat -c %U ~alice/thesis; cat ~alice/thesis'), 'alice\ndraft\n');
     await sh(first, 'node-agent backup homes restore alice --to /root/one; test "$(ls /root/one)" = alice');
-    await shows(second, 'cat ~alice/slurm-2.out', /draft/);
+    await shows(second, 'cat ~alice/slurm-*.out', /draft/);
     await fails(first, RESTORE, /this cluster has accounts/);
     await sh(vault, 'systemctl stop vault');
     await fails(first, 'node-agent backup run', /Connection refused/);

@@ -15,7 +15,7 @@ import {
   withoutAnswer,
   type YesOptions,
 } from '../../../interface/cli/context.ts';
-import { readSettings } from '../../../node/status/facts.ts';
+import { obtainInfo } from '../../../interface/cli/info.ts';
 import { readBackup } from '../file/archive.ts';
 import { decrypterFor, type KeyOptions } from '../file/keys.ts';
 import { PARTS } from '../manifest.ts';
@@ -110,11 +110,11 @@ async function awaitNodes(context: Context, { genesis, nodes }: Site, signal: Ab
 }
 
 /** Local files belong to a machine, so they are compared, not overwritten. */
-async function compareSettings({ paths, environment }: Context, before: string): Promise<string[]> {
-  const { settings } = await readSettings(paths, environment);
+async function compareSettings(context: Context, before: string): Promise<string[]> {
+  const { settings } = await obtainInfo(context);
   const differing = differences(JSON.parse(before), settings);
   if (differing.length === 0) return [];
-  const file = inBackupFolder(paths, PARTS.settings);
+  const file = inBackupFolder(context.paths, PARTS.settings);
   await files.writeDurable(file, before, 0o600);
   return [`Settings that differ from those of the backup (${file}): ${differing.join(', ')}.`];
 }
