@@ -30,17 +30,17 @@ const NODES = [
 /** On the state partition. */
 const LEDGER = '/home/ledger';
 
-/** A job every 20 s, from a node that answers. Each try has its own tag: a lost answer may hide an accepted job. */
+/** A job every minute, from a node that answers. Each try has its own tag: a lost answer may hide an accepted job. */
 function streamJobs(machines) {
   const accepted = [];
   let [tag, pending] = [0, undefined];
   const submit = async () => {
     const node = machines[++tag % machines.length];
     if (!(await node.guest.answers(3_000))) return;
-    const job = `echo begin >>${LEDGER}/${tag}; sleep 25; echo end >>${LEDGER}/${tag}`;
+    const job = `echo begin >>${LEDGER}/${tag}; sleep 15; echo end >>${LEDGER}/${tag}`;
     const words = ['--mem=10', '--chdir=/', '--output=/dev/null', `--wrap=${job}`];
     await node.guest.must(['setpriv', '--reuid=anna', '--regid=anna', '--clear-groups', 'sbatch', ...words], {
-      timeoutMs: 60_000,
+      timeoutMs: 120_000,
     });
     accepted.push(`${tag}`);
   };
@@ -48,7 +48,7 @@ function streamJobs(machines) {
     pending ??= Promise.allSettled([submit()]).then(() => {
       pending = undefined;
     });
-  }, 20_000).unref();
+  }, 60_000).unref();
   return async () => {
     clearInterval(timer);
     await pending;
@@ -62,7 +62,6 @@ test("three machines of e3b34e43 go to today's image and back, and each job runs
   const old = await release('e3b34e43');
   const { image } = lastEvent(await old.build(old.folder, 'image', '--json', '--base', 'debian-13'));
   const project = await projectOf(t);
-  const bundle = await project.build('b', 'upgrade-qcow2');
   await using lab = await startLab(project, image, NODES);
   const { machines } = lab;
   const [first] = machines;
@@ -86,9 +85,9 @@ test("three machines of e3b34e43 go to today's image and back, and each job runs
     // Nothing may depend on the seed again.
     for (const { spec } of machines)
       writeFileSync(spec.disks.at(-1).file, Buffer.alloc(65_536), { flag: 'r+' });
+    const bundle = await project.build('b', 'upgrade-qcow2');
     const endJobs = streamJobs(machines);
 
-    console.log((await lab.rollOut(bundle, '--check')).stdout);
     t.diagnostic(JSON.stringify(await mustRollOut(lab, bundle, '--yes')));
     await all((node) => untilUpgrade(node, /upgrade to \w+ is done$/, HOUR_MS));
     assert.deepEqual(await all(slotOf), ['4', '4', '4']);

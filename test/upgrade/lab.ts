@@ -30,7 +30,7 @@ export interface Lab extends AsyncDisposable {
 /** An idle emulated node needs half a processor for its heartbeats. With a clock at a third of the speed, three fit on two. */
 const SLOW_CLOCK = ['LD_PRELOAD=/usr/$LIB/faketime/libfaketime.so.1', 'FAKETIME=+0 x0.333'];
 
-export const SLOWLY = { deadlineMs: LIMIT_MS, everyMs: 3_000 };
+export const SLOWLY = { deadlineMs: LIMIT_MS, everyMs: 10_000 };
 /** Settings of workloads: SLURM keeps an emulated processor busy. */
 export const WITHOUT_JOBS = Object.fromEntries(
   ['munge', 'slurm-controller', 'slurm-node', 'home'].map((name) => [name, { enabled: false }]),
@@ -163,6 +163,7 @@ export async function mustRollOut(
 ): Promise<{ build: string; sentBytes: number }> {
   const { exitCode, stdout, stderr } = await lab.rollOut(bundle, '--json', ...flags);
   assert.equal(exitCode, 0, stdout + stderr);
+  console.log(stdout.trim().split('\n').at(-1));
   const { check, started } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
   return { build: check.build, sentBytes: started.sentBytes };
 }
