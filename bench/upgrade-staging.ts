@@ -1,30 +1,19 @@
 /** What a node fetches and how much memory it needs: the real agent stages real bundles into files on this machine. */
-import { hash } from 'node:crypto';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import * as path from 'node:path';
-import { fileStream } from '../agent/base/host.ts';
 import { indexOf } from '../agent/node/slots/bundle.ts';
 import { readHeader } from '../agent/node/slots/index-file.ts';
-import { putIndex, stillMissing, storeOf } from '../agent/node/slots/store.ts';
-import { takeChunks } from '../agent/workloads/upgrade/cli/receive.ts';
 import { buildExt4 } from '../build/assemble/ext4/build.ts';
 import type { Tree } from '../build/assemble/tree/node.ts';
 import { readTarIndex } from '../build/assemble/tree/tar-index.ts';
 import { writeBundle } from '../build/assemble/upgrade/bundle.ts';
 import { run } from '../build/host.ts';
-import { parcelsOf } from '../build/rollout/upgrade/bundle.ts';
 import { AGENT_PATH } from '../image-layers/agent/layer.ts';
 import { release } from '../test/promises/release.ts';
+import { type Staged, stageOnHost } from '../test/upgrade/host-staging.ts';
 import { LIMIT_MS, type Project } from '../test/upgrade/project.ts';
 import { verdict } from './figures.ts';
-
-interface Staged {
-  readonly slot: string;
-  /** Index and chunks. */
-  readonly bytes: number;
-  readonly peakMiB: number;
-}
 
 /** Prints the peak resident size of a command, in KiB. */
 const PEAK =
@@ -44,10 +33,10 @@ export async function stagingFigures(project: Project, withPackage: string): Pro
     `${(bytes / 1e6).toFixed(1)} of ${(whole / 1e6).toFixed(0)} MB: ${((100 * bytes) / whole).toFixed(1)} %`,
     `at most ${aim} %: ${verdict((100 * bytes) / whole <= aim)}`,
   ];
-  const memory = (what: string, { peakMiB }: Staged): string[] => [
+  const memory = (what: string, staged: Staged): string[] => [
     `memory of staging, ${what}`,
-    `${peakMiB.toFixed(0)} MiB`,
-    `under 150 MiB: ${verdict(peakMiB < 150)}`,
+    `${peakMiB(staged).toFixed(0)} MiB`,
+    `under 150 MiB: ${verdict(peakMiB(staged) < 150)}`,
   ];
   mkdirSync(root);
   await run(['mount', '-o', 'loop', (await stage(agent, plain, root)).slot, root]);
@@ -73,26 +62,12 @@ export async function stagingFigures(project: Project, withPackage: string): Pro
   }
 }
 
-async function stage(agent: string, bundle: string, root: string): Promise<Staged> {
-  const state = mkdtempSync(`${root}-node-`);
-  const index = readFileSync(indexOf(bundle));
-  const store = storeOf({ state }, hash('sha256', index));
-  await putIndex(store, { sums: `${store.bundle}  index\n` }, fileStream.piecesOf(indexOf(bundle)));
-  const slot = path.join(state, 'slot');
-  writeFileSync(slot, '');
-  await run(['truncate', `--size=${(await readHeader(store.index)).map.size}`, slot]);
-  const work = async (step: string): Promise<number> => {
-    const argv = ['python3', '-c', PEAK, agent, 'upgrade', 'work', step, store.bundle, slot, '--root', root];
-    return (
-      Number((await run(argv, { env: { CLUSTEROS_STATE_DIR: state }, timeoutMs: LIMIT_MS })).stdout) / 1024
-    );
-  };
-  const gathering = await work('gather');
-  let bytes = index.length;
-  for await (const parcel of parcelsOf(bundle, new Set(await Array.fromAsync(stillMissing(store)))))
-    bytes += parcel.length;
-  await takeChunks(store, bundle);
-  return { slot, bytes, peakMiB: Math.max(gathering, await work('finish')) };
+function stage(agent: string, bundle: string, root: string): Promise<Staged> {
+  return stageOnHost(['python3', '-c', PEAK, agent], bundle, root);
+}
+
+function peakMiB({ outputs }: Staged): number {
+  return Math.max(...outputs.map(Number)) / 1024;
 }
 
 /** A bundle whose root has every file ten times. */

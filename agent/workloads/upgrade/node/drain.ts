@@ -3,9 +3,8 @@ import { expected } from '../../../base/errors.ts';
 import { clock } from '../../../base/host.ts';
 import { moveRole } from '../../../interface/operations/move-role.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
-import { CONTROLLER } from '../../slurm/node.ts';
 import type { Upgrade } from '../record.ts';
-import { SILENT_CONTROLLER, slurmObstacles } from './slurm.ts';
+import { controllerAnswers, SILENT_CONTROLLER, slurmObstacles } from './slurm.ts';
 
 const OFFERS = 3;
 
@@ -16,13 +15,14 @@ export function createDrain(
 ): (upgrade: Upgrade) => Promise<readonly string[]> {
   const offered = new Set<string>();
   return async (upgrade) => {
+    // Before that, no workload would report its jobs.
+    if (context.get('workloads') === undefined || !context.get('mesh')?.ready) return ['the agent to start'];
     const hasSlurm = context
       .get('workloads')
       ?.some(({ name, state }) => name === 'slurm-node' && state !== 'unwanted');
-    const holders = context.get('registry')?.holders ?? [];
-    // A draining node takes no role, and this may be the only one that can.
-    if (hasSlurm && !holders.some(({ role }) => role === CONTROLLER)) return [SILENT_CONTROLLER];
-    for (const { role, id, fence } of holders) {
+    // A draining node takes no role, and this may be the only one that can run the controller.
+    if (hasSlurm && !(await controllerAnswers())) return [SILENT_CONTROLLER];
+    for (const { role, id, fence } of context.get('registry')?.holders ?? []) {
       const hold = `${upgrade.run} ${fence}`;
       if (id !== me || offered.has(hold)) continue;
       offered.add(hold);

@@ -13,6 +13,10 @@ function runsSlurmd({ get }: Node): boolean {
   return get('workloads')?.some(({ name, state }) => name === 'slurm-node' && state === 'running') ?? false;
 }
 
+export async function controllerAnswers(): Promise<boolean> {
+  return / is UP\b/.test((await ask('scontrol', 'ping')) ?? '');
+}
+
 /** Once it is resumed. Undefined without slurmd. */
 export async function canRunJobs(node: Node): Promise<boolean | undefined> {
   if (!runsSlurmd(node)) return undefined;
