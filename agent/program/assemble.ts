@@ -175,7 +175,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     log,
     view: store,
     ask,
-    isDraining: (): boolean => every.isDraining() || shared.isBehind(),
+    isDraining: (): boolean => (every.isDraining() && !services.needsRoles()) || shared.isBehind(),
     isRestarting: () => stop.reason === RESTART_SIGNAL,
     roles: installed(ROLES),
   });

@@ -38,6 +38,7 @@ export function startServices(context: ServiceContext): Required<ServiceHooks> &
     ),
     controllers: started.flatMap(({ own }) => own.controllers ?? []),
     notes: () => started.flatMap(({ own }) => own.notes?.() ?? []),
+    needsRoles: () => started.some(({ own }) => own.needsRoles?.()),
     holdsBack: () => started.some(({ own }) => own.holdsBack?.()),
     async retireNode(name) {
       for (const { own } of started) await own.retireNode?.(name);

@@ -5,8 +5,8 @@ import * as path from 'node:path';
 import { stringify } from 'yaml';
 import type { StatusDocument } from '../../agent/interface/api/view.ts';
 import { writeVolume } from '../../build/assemble/seed/volume.ts';
-import type { FirmwareKind } from '../../qemu/argv.ts';
 import { chooseAccelerator } from '../../qemu/accel.ts';
+import type { FirmwareKind } from '../../qemu/argv.ts';
 import { waitUntilBooted } from '../../qemu/booted.ts';
 import type { Machine } from '../../qemu/machine.ts';
 import { createSwitch } from '../../qemu/network.ts';
@@ -67,7 +67,9 @@ export async function startLab(
         nodes.length > 1 ? [{ kind: 'switch', socket: (await net.plug(name)).socket } as const] : [];
       const network = [{ kind: 'user', isolated: true, guestPorts: [22] } as const, ...lan];
       const [folder, seed] = [path.join(project.folder, name), await seedOf(project, node, settings)];
-      machines.push(await makeNode({ name, firmware, image, folder, seed, network, memoryMiB: 1536, environment }));
+      machines.push(
+        await makeNode({ name, firmware, image, folder, seed, network, memoryMiB: 1536, environment }),
+      );
     }
     const hosts = machines.map((it) => ({ name: it.name, host: '127.0.0.1', port: it.forwarded(22) }));
     writeFileSync(

@@ -18,7 +18,7 @@ export const inspectionSchema = z.object({
   /** Local files that the next root does not get. */
   lostFiles: names,
 });
-export type Inspection = z.infer<typeof inspectionSchema>;
+type Inspection = z.infer<typeof inspectionSchema>;
 
 export const fitSchema = z.object({
   /** Why this bundle is not meant for the node: the upgrade continues without it. */

@@ -41,6 +41,8 @@ export interface ServiceHooks {
   notes?(): readonly StatusNote[];
   /** While true, this node takes no jobs, pods or roles. */
   holdsBack?(): boolean;
+  /** While true, it takes roles nevertheless: no other node can. */
+  needsRoles?(): boolean;
   /** Before a node leaves or is evicted: end what still runs there. Never throws AgentError. */
   retireNode?(name: string): Promise<void>;
   /** Hold, release or cancel the waiting jobs of an account, which still exists. @returns how many */

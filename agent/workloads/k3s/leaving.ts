@@ -32,6 +32,13 @@ export async function answerLeaving(
   return { pods: [] };
 }
 
+/** Before a restart of this node. Undefined when no server answers. */
+export async function podsToWaitFor(
+  context: Pick<NodeContext, 'ask' | 'view'>,
+): Promise<string[] | undefined> {
+  return (await askServers(context, SHUTDOWN, answerSchema))?.pods.map((pod) => `pod ${pod}`);
+}
+
 /** Moves the pods of this node to others, and takes pods again when the node is back or has stayed. */
 export function createEvacuation() {
   /** Kubernetes may keep pods from this node, also since before this agent started. */

@@ -53,9 +53,8 @@ export function createSlurmNode(
   let controller: { readonly fence: string; readonly sinceMs: number; told: boolean } | undefined;
   /** slurmd was started by us, and SLURM's view of this node not seen since. */
   let isNew = false;
-  let wasDraining = false;
   let reportedMs = Number.NEGATIVE_INFINITY;
-  let looked = { atMs: Number.NEGATIVE_INFINITY, found: [] as readonly FoundCondition[] };
+  let looked = { atMs: Number.NEGATIVE_INFINITY, drains: false, found: [] as readonly FoundCondition[] };
   /** With which SLURM was made to forget this node: should it count in another way, once is enough. */
   let registered = '';
   let hardware = { atMs: Number.NEGATIVE_INFINITY, ...NOT_LOOKED_AT };
@@ -111,13 +110,12 @@ export function createSlurmNode(
         controller.told = await report();
         if (controller.told) looked = { ...looked, atMs: nowMs() };
       }
-      const isReleased = wasDraining && !context.isDraining();
-      wasDraining = context.isDraining();
-      if (nowMs() - looked.atMs < LOOK_MS && !isReleased) return looked.found;
+      if (nowMs() - looked.atMs < LOOK_MS && looked.drains === context.isDraining()) return looked.found;
       const ask: Ask = (...argv) => slurm(argv, { signal });
       const shown = await ask('scontrol', '--oneliner', 'show', 'node', name);
       looked = {
         atMs: nowMs(),
+        drains: context.isDraining(),
         found: shown === undefined ? looked.found : troubleWith(name, stateOf(shown)),
       };
       if (shown === undefined) {

@@ -9,6 +9,8 @@ export interface SeenNode {
   readonly name: string;
   readonly isAlive: boolean;
   readonly place: 'voter' | 'learner' | 'client';
+  /** Among the Kubernetes servers. */
+  readonly hasSeat: boolean;
   readonly isLeader: boolean;
   /** Absent when it did not answer. */
   readonly report?: Report | undefined;
@@ -75,7 +77,8 @@ export function stepOf(
   if (upgrade.skipped.includes(id) && !isRestarting) return 'skipped';
   if (report?.run === upgrade.run) return report.step;
   if (isRestarting) return report?.step === 'trial' ? 'trial' : 'restarting';
-  if (report !== undefined) return 'staging';
+  // It has yet to read the record.
+  if (report !== undefined) return report.isHealthy ? 'staging' : 'silent';
   return isAlive ? 'silent' : 'off';
 }
 
@@ -115,14 +118,20 @@ function obstacleTo(
 ): string | undefined {
   if (!isCritical(node)) return undefined;
   if (otherChange !== undefined) return otherChange;
+  const among = (
+    title: string,
+    group: readonly SeenNode[],
+    fact: 'isHealthy' | 'servesKubernetes',
+  ): string | undefined => {
+    // One that restarts blocks by its turn.
+    const unwell = group.filter((it) => it !== node && !it.report?.[fact] && !restarting.includes(it.id));
+    if (unwell.every(({ id }) => skipped.includes(id)) && mayRestart(group.length, unwell.length))
+      return undefined;
+    return `all other ${title} to be healthy; check ${firstFew(unwell.map(({ name }) => name))}`;
+  };
   const voters = nodes.filter(({ place }) => place === 'voter');
-  // One that restarts blocks by its turn.
-  const unwell = voters.filter((it) => it !== node && !it.report?.isHealthy && !restarting.includes(it.id));
-  const isAccepted =
-    unwell.every(({ id }) => skipped.includes(id)) && mayRestart(voters.length, unwell.length);
-  return isAccepted
-    ? undefined
-    : `all other voters to be healthy; check ${firstFew(unwell.map(({ name }) => name))}`;
+  const servers = node.report?.servesKubernetes ? nodes.filter(({ hasSeat }) => hasSeat) : [];
+  return among('voters', voters, 'isHealthy') ?? among('Kubernetes servers', servers, 'servesKubernetes');
 }
 
 /** Whether one more voter can be away. Fewer than three cannot keep a quorum, and pause instead. */
@@ -130,8 +139,8 @@ export function mayRestart(voters: number, away: number): boolean {
   return away === 0 || voters - away - 1 > voters / 2;
 }
 
-function isCritical({ place, report }: SeenNode): boolean {
-  return place !== 'client' || report?.isServer === true;
+function isCritical({ place, hasSeat, report }: SeenNode): boolean {
+  return place !== 'client' || hasSeat || report?.servesHomes === true;
 }
 
 function costOf(node: SeenNode): number {

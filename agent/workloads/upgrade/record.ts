@@ -51,8 +51,9 @@ export const reportSchema = z.object({
   image: z.string(),
   /** It is in the quorum's reach, and its etcd serves if it has one. */
   isHealthy: z.boolean(),
-  /** It serves home directories or Kubernetes, so it restarts alone, like a voter. */
-  isServer: z.boolean(),
+  /** Such a node restarts alone, like a voter. */
+  servesHomes: z.boolean(),
+  servesKubernetes: z.boolean(),
   isBusy: z.boolean(),
 });
 export type Report = z.infer<typeof reportSchema>;

@@ -28,6 +28,7 @@ export const upgradeService: Service<ServiceHooks & UpgradeParts> = {
       reportOf,
       check: createCheck(context, slots),
       controllers: [own, driver],
+      needsRoles: own.needsRoles,
       holdsBack: own.holdsBack,
       notes: () => [
         ...imageNotes(own.image(), clock.wallClock()),

@@ -133,7 +133,7 @@ class World {
     const leader = this.voters.find(({ offFor }) => offFor === 0);
     const nodes = this.nodes.map((node) => {
       const { id, offFor, agent, job, isVoter, onTrial } = node;
-      const report = { ...agent.standing, isHealthy: !onTrial, isBusy: job > 0, isServer: id === 'n7' };
+      const report = { ...agent.standing, isHealthy: !onTrial, isBusy: job > 0, servesHomes: id === 'n7' };
       const answers = offFor === 0 && !this.random.chance(10 * this.faults);
       return {
         id,
@@ -261,6 +261,29 @@ test('a long job is named and never cut, and a cancel frees its node', async () 
   world.write(cancelled(upgrade));
   await world.run(20);
   assert.deepEqual([node.agent.standing.step, world.restarts], ['unchanged', []]);
+});
+
+test('a Kubernetes server waits for the other servers, and a broken one goes first', () => {
+  const server = (id, step, servesKubernetes) => ({
+    ...{ id, name: id, isAlive: true, place: 'client', hasSeat: true },
+    report: { run: 'r', step, isHealthy: true, servesKubernetes },
+  });
+  const orderWith = (broken) =>
+    planOrder(
+      { upgrade: started(undefined, START) },
+      { nodes: [server('a', 'staged', true), server('b', 'done', true), server('c', broken, false)] },
+    );
+  assert.deepEqual(orderWith('done').next.draining, []);
+  assert.equal(orderWith('done').waitsFor, 'all other Kubernetes servers to be healthy; check c');
+  assert.deepEqual(orderWith('staged').next.draining, ['c']);
+});
+
+test('a node whose old slot was started by hand stays there', async () => {
+  const world = new World(7, 1, 1);
+  await world.run(100);
+  world.boot(Object.assign(world.nodes[0], { good: 0 }));
+  await world.run(100);
+  assert.deepEqual([world.images(), world.restarts.length], [['A'], 1]);
 });
 
 test('the largest record is a value that agents read', () => {

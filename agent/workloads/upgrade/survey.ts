@@ -5,6 +5,7 @@ import { callNode } from '../../cluster/discovery/call-node.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import type { Member } from '../../runtime/contract/operation.ts';
 import type { ServiceContext } from '../../runtime/contract/service.ts';
+import { serversIn } from '../k3s/seats.ts';
 import type { SeenCluster } from './order.ts';
 import type { Report } from './record.ts';
 
@@ -66,6 +67,7 @@ export async function surveyCluster(
     otherChange: changes.find((it) => it !== false),
     nodes: members.map(({ id, name, status }) => ({
       ...{ id, name, isAlive: status === 'alive', isLeader: id === leader, report: reports.get(id) },
+      hasSeat: serversIn(context).includes(id),
       place: voters.includes(id) ? 'voter' : [...learners, ...joining].includes(id) ? 'learner' : 'client',
     })),
   };

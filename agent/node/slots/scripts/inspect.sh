@@ -19,6 +19,6 @@ trap 'rm "$kept"' EXIT
 kept_files / >"$kept"
 # Without what the system writes again, and what carry.sh merges.
 made='userdb/.*|alternatives/.*|repart\.d/.*|(passwd|g?shadow|group|sub[ug]id)-?|\..*|ld\.so\.cache'
-made="$made|mtab|vconsole.conf|default/locale"
+made="$made|mtab|vconsole.conf|default/locale|exports.d/(clusteros|\\.).*|pam.d/common-.*"
 printf '%s\n' etc opt srv usr/local var/spool/cron | local_files / | comm -z -23 - "$kept" | tr '\n\0' '?\n' |
   sed -E "\\,^(etc/($made)|usr/local/bin/node-agent)\$,d; s,^,lost /,"

@@ -68,7 +68,7 @@ export function objectionTo(check: Check, flags: StartFlags): Omit<Problem, 'exi
 
 const MEANINGS: Readonly<Record<string, string>> = {
   off: 'not reachable',
-  silent: 'its agent does not answer, or is too old (clusteros-build rollout agent)',
+  silent: 'its agent does not answer, lacks the quorum, or is too old (clusteros-build rollout agent)',
   restarting: 'if it stays away, switch it off and on: it then starts its old image',
 };
 

@@ -7,6 +7,7 @@ import { type Slots, STEP_MS } from '../../../node/slots/slots.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
 import { recordIn } from '../../home/move.ts';
 import { findServer, nodesIn } from '../../home/plan.ts';
+import { isServerReady } from '../../k3s/seats.ts';
 import { jobsWithProcesses } from '../../slurm/node-updates.ts';
 import { type Report, upgradeIn } from '../record.ts';
 import { isInQuorum } from './gate.ts';
@@ -18,6 +19,7 @@ interface OwnPart extends Controller {
   image(): RunningImage | undefined;
   standing(): Standing;
   holdsBack(): boolean;
+  needsRoles(): boolean;
   report(): Promise<Report>;
 }
 
@@ -45,17 +47,16 @@ export function createOwnPart(
     timeoutMs: 4 * STEP_MS,
     image: () => image,
     standing,
+    needsRoles: () => participant?.needsRoles ?? false,
     holdsBack: () => participant?.holdsBack ?? false,
     async report() {
       const isBusy = standing().step === 'staged' && (await jobsWithProcesses()).length > 0;
       const me = selfIn(context)?.identity.id;
-      const servesKubernetes = context
-        .get('workloads')
-        ?.some(({ name, state }) => name === 'k3s-server' && state !== 'unwanted');
       return {
         ...{ ...standing(), isBusy, image: image?.build ?? 'unknown' },
         isHealthy: isInQuorum(context) && !['restarting', 'trial'].includes(standing().step),
-        isServer: servesKubernetes === true || homeServerIn(context) === me,
+        servesHomes: homeServerIn(context) === me,
+        servesKubernetes: isServerReady(context),
       };
     },
     close: async () => stop.abort(),

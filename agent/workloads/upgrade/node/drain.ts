@@ -3,6 +3,7 @@ import { expected } from '../../../base/errors.ts';
 import { clock } from '../../../base/host.ts';
 import { moveRole } from '../../../interface/operations/move-role.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
+import { podsToWaitFor } from '../../k3s/leaving.ts';
 import type { Upgrade } from '../record.ts';
 import { controllerAnswers, SILENT_CONTROLLER, slurmObstacles } from './slurm.ts';
 
@@ -17,9 +18,7 @@ export function createDrain(
   return async (upgrade) => {
     // Before that, no workload would report its jobs.
     if (context.get('workloads') === undefined || !context.get('mesh')?.ready) return ['the agent to start'];
-    const hasSlurm = context
-      .get('workloads')
-      ?.some(({ name, state }) => name === 'slurm-node' && state !== 'unwanted');
+    const hasSlurm = (await context.units.observe('node-slurm')).state === 'running';
     // A draining node takes no role, and this may be the only one that can run the controller.
     if (hasSlurm && !(await controllerAnswers())) return [SILENT_CONTROLLER];
     for (const { role, id, fence } of context.get('registry')?.holders ?? []) {
@@ -29,7 +28,8 @@ export function createDrain(
       await handOver(context, role, upgrade);
     }
     const running = await context.drain();
-    return running.length > 0 || !hasSlurm ? running : slurmObstacles(context);
+    if (running.length > 0) return running;
+    return [...(hasSlurm ? await slurmObstacles(context) : []), ...(await podObstacles(context))];
   };
 }
 
@@ -43,4 +43,10 @@ async function handOver({ etcd, members }: ServiceContext, role: string, upgrade
     const moved = moveRole({ etcd, clock, roles: [role] }, role, heir);
     if (await moved.catch((error) => expected(error, 'role.', 'etcd.'))) return;
   }
+}
+
+/** A shutdown takes the silence of the servers for an empty node. */
+async function podObstacles({ get, ask }: ServiceContext): Promise<readonly string[]> {
+  if (!get('workloads')?.some(({ name, state }) => name.startsWith('k3s-') && state === 'running')) return [];
+  return (await podsToWaitFor({ ask, view: { get } })) ?? ['a Kubernetes server'];
 }

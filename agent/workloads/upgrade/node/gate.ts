@@ -50,9 +50,10 @@ export async function judgeGate(
 
 async function systemFacts({ get, paths }: Node): Promise<string[]> {
   const hostKey = await files.readLimited(paths.hostKey, 4096);
+  const moving = get('facts')?.settings.settings?.expose.address;
   const lan = (get('links') ?? []).map(({ name }) => name);
   return [
-    ...addressFacts(await programs.runOk(['ip', '-json', 'address'], { timeoutMs: ANSWER_MS }), lan),
+    ...addressFacts(await programs.runOk(['ip', '-json', 'address'], { timeoutMs: ANSWER_MS }), lan, moving),
     `the name ${ownCardOf({ get })?.name}`,
     ...(hostKey ? [`the host key ${hash('sha256', hostKey.bytes).slice(0, 8)}`] : []),
     ...((await tcp.refusal('127.0.0.1', 22, ANSWER_MS)) === undefined ? ['SSH'] : []),
@@ -65,11 +66,11 @@ interface ShownLink {
   readonly addr_info: readonly { family: string; local: string; scope: string; dynamic?: true }[];
 }
 
-/** Fixed addresses must return. DHCP may give other ones, and a new kernel may rename a card. Pure. */
-export function addressFacts(shown: string, lan: readonly string[]): string[] {
+/** Fixed addresses must return. DHCP may give other ones, and a new kernel may rename a card. Pure. @param moving with a role */
+export function addressFacts(shown: string, lan: readonly string[], moving?: string): string[] {
   const links = (JSON.parse(shown) as ShownLink[])
     .filter(({ ifname }) => lan.includes(ifname))
-    .map(({ addr_info }) => addr_info.filter(({ scope }) => scope === 'global'));
+    .map(({ addr_info }) => addr_info.filter(({ scope, local }) => scope === 'global' && local !== moving));
   return [
     ...links.flat().flatMap(({ local, dynamic }) => (dynamic ? [] : [`the address ${local}`])),
     ...links

@@ -38,15 +38,22 @@ export type Standing = Progress & Pick<Report, 'run' | 'revision'>;
 
 export class Participant {
   standing: Standing = { step: 'unchanged' };
-  /** It takes no jobs or roles. */
-  holdsBack: boolean;
+  #mayHoldRoles = false;
   readonly #machine: Machine;
   #journal: Journal;
 
   constructor(machine: Machine, journal: Journal) {
     this.#machine = machine;
     this.#journal = journal;
-    this.holdsBack = journal.trial !== undefined;
+  }
+
+  /** See `ServiceHooks`. */
+  get holdsBack(): boolean {
+    return this.#journal.trial !== undefined;
+  }
+
+  get needsRoles(): boolean {
+    return this.holdsBack && this.#mayHoldRoles;
   }
 
   /** @param current absent also while the node cannot read etcd */
@@ -78,6 +85,8 @@ export class Participant {
       return { step: 'left-out', detail: 'its other slot holds no previous image' };
     if (!upgrade.back && idle?.bundle !== upgrade.bundle) {
       if (upgrade.state === 'stopped') return { step: 'unchanged' };
+      if (upgrade.state === 'done' && this.#journal.idle?.beside === upgrade.build)
+        return { step: 'left-out', detail: 'its previous image was started by hand' };
       // Once a node is proven, only latecomers stage: one that was installed since must not go back.
       if ((upgrade.proven !== undefined || upgrade.state === 'done') && epoch > upgrade.epoch)
         return { step: 'left-out', detail: 'it runs a newer image' };
@@ -127,9 +136,10 @@ export class Participant {
     }
     const { unmet, isSystemUp } = await machine.gate(trial.expected);
     if (unmet.join() !== trial.unmet?.join()) await this.#save({ idle, trial: { ...trial, unmet } });
-    this.holdsBack = !(trial.keptRoles && isSystemUp);
+    this.#mayHoldRoles = trial.keptRoles && isSystemUp;
     if (unmet.length > 0) return { step: 'trial', detail: `waiting for ${firstFew(unmet)}` };
     await machine.commit(idle?.serial);
+    this.#mayHoldRoles = false;
     await this.#save({ idle: { beside: machine.build } });
     return undefined;
   }
@@ -145,7 +155,6 @@ export class Participant {
     const journal = { version: 1, ...content } as const;
     await this.#machine.save(journal);
     this.#journal = journal;
-    this.holdsBack = journal.trial !== undefined;
   }
 }
 

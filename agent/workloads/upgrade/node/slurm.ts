@@ -37,7 +37,7 @@ export async function slurmObstacles(node: Node): Promise<string[]> {
     'squeue',
     '--all',
     '--noheader',
-    '--states=RUNNING',
+    '--states=RUNNING,SUSPENDED',
     '--Format=JobID:30,BatchFlag:4,AllocNodes:80',
   );
   if (listed === undefined) return [SILENT_CONTROLLER];
