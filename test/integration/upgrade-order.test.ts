@@ -48,8 +48,7 @@ test('a bad image stops the upgrade; then all nodes go there and back, and each 
       await engine.run(['update', '--restart=unless-stopped', machine.node.container]);
       await machine.must(['sh', '-ec', PREPARE], { input, timeoutMs: 120_000 });
     }
-    await settled(machines, WAIT);
-    const voters = async () => (await first.status()).consensus.voters.toSorted();
+    const voters = async () => (await settled(machines, WAIT))[0].consensus.voters.toSorted();
     const before = await voters();
     await engine.run([
       'cp',

@@ -27,7 +27,7 @@ export interface Lab extends AsyncDisposable {
   rollOut(bundle: string, ...flags: string[]): ReturnType<Project['tool']>;
 }
 
-/** An idle emulated node needs half a processor for its heartbeats. With a clock at a third of the speed, three fit on two. */
+/** An idle emulated node needs half a processor for its heartbeats. A clock at a third of the speed leaves more for work. */
 const SLOW_CLOCK = ['LD_PRELOAD=/usr/$LIB/faketime/libfaketime.so.1', 'FAKETIME=+0 x0.333'];
 
 export const SLOWLY = { deadlineMs: LIMIT_MS, everyMs: 10_000 };
