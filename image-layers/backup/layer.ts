@@ -6,4 +6,5 @@ export const backup = defineLayer(new URL('./files', import.meta.url), {
   summary: 'scheduled backups',
   // sftp comes with the SSH server.
   packages: { all: [] },
+  programs: ['sftp'],
 });

@@ -16,6 +16,7 @@ export const home = defineLayer(new URL('./files', import.meta.url), {
   summary: 'shared home directories over NFS',
   packages: { all: ['nfs-kernel-server', 'quota', 'restic', 'rsync'] },
   modules: ['nfsd', 'nfsv4'],
+  programs: ['restic'],
   units: [
     // The agent starts what is needed.
     { unit: 'nfs-blkmap.service', state: 'masked' },

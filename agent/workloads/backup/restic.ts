@@ -55,7 +55,7 @@ export async function openRestic(
     ...secrets.credentials,
   };
   const program = [RESTIC, '--quiet', ...(ssh ? [`--option=sftp.command=${ssh.join(' ')}`] : [])];
-  const run = (words: readonly string[], folder = '/'): Promise<Ended> =>
+  const runRestic = (words: readonly string[], folder = '/'): Promise<Ended> =>
     programs.run(['env', `--chdir=${folder}`, ...program, ...words], {
       environment,
       signal,
@@ -63,7 +63,7 @@ export async function openRestic(
       outputBytes: 2 ** 26,
     });
   const must = async (...words: readonly string[]): Promise<string> => {
-    const ended = await run(words);
+    const ended = await runRestic(words);
     if (ended.code !== 0) throw failed(repository, ended);
     return ended.stdout;
   };
@@ -71,12 +71,12 @@ export async function openRestic(
   return {
     async backUp(folder): Promise<string | undefined> {
       // Removes only the locks of runs that have died. `init` refuses an existing repository.
-      const opened = await run(['unlock']);
-      if (opened.code !== 0 && (await run(['init'])).code !== 0) throw failed(repository, opened);
+      const opened = await runRestic(['unlock']);
+      if (opened.code !== 0 && (await runRestic(['init'])).code !== 0) throw failed(repository, opened);
       const excluded = ['.snapshots', '.restoring*', '.replaced-*'].map(
         (name) => `--exclude=${folder}/${name}`,
       );
-      const saved = await run(['backup', ...ours, ...excluded, '.'], folder);
+      const saved = await runRestic(['backup', ...ours, ...excluded, '.'], folder);
       if (saved.code === INCOMPLETE) return `some files were not readable: ${saved.stderr.split('\n')[0]}`;
       if (saved.code !== 0) throw failed(repository, saved);
       return undefined;
