@@ -61,7 +61,7 @@ async function upgrade(context: Context, place: string, flags: UpgradeFlags): Pr
     agent: () => ownAgent(definition, signal),
   };
   const work = (progress: Progress): ReturnType<typeof rollOutUpgrade> =>
-    withSsh(inventory, signal, (ssh) => rollOutUpgrade({ ...given, ssh, progress }));
+    withSsh(inventory, signal, (ssh) => rollOutUpgrade({ ...given, ssh, progress }), { patient: true });
   if (context.globals().json)
     return context.emit({ event: 'result', ...(await work(eventProgress(context.emit))) });
   const { check, started } = await context.showSteps(work);

@@ -72,6 +72,7 @@ export async function withSsh<T>(
   inventory: Inventory,
   signal: AbortSignal,
   work: (ssh: Ssh) => Promise<T>,
+  { patient }: Pick<CallOptions, 'patient'> = {},
 ): Promise<T> {
   const workFolder = await files.makeWorkFolder(thisMachine.tmpdir(), 'clusteros-ssh');
   const places = { knownHosts: inventory.knownHosts, homeFolder: thisMachine.homedir(), workFolder };
@@ -83,7 +84,7 @@ export async function withSsh<T>(
     await files.writeScratch(config, sshConfig(machine, places));
     const share = (jump: string) => shareConnection(['ssh', '-F', config], `ssh://${jump}`, { env, signal });
     if (machine.jump !== undefined) await jumpHosts.getOrInsertComputed(machine.jump, share).opened;
-    return { ssh: ['ssh', '-F', config, ...options], env, signal };
+    return { ssh: ['ssh', '-F', config, ...(patient ? PATIENCE : []), ...options], env, signal };
   };
   const callsBy = (way: (machine: Machine) => Promise<Way>): Calls => ({
     run: async (machine, ...call) => runOn(await way(machine), machine, ...call),

@@ -76,7 +76,7 @@ async function receive<T>(
 async function askAgent<T>(ssh: Ssh, machine: Machine, used: string, words: readonly string[]): Promise<T> {
   const script = `used=$1; shift; trap 'rm -f "$used"' EXIT; node-agent "$@" --json`;
   const program = { script, args: [used, ...words], whenAlone: 'end' } as const;
-  const { exitCode, stdout, stderr } = await ssh.run(machine, program, { asRoot: true, patient: true });
+  const { exitCode, stdout, stderr } = await ssh.run(machine, program, { asRoot: true });
   if (exitCode === 0) return JSON.parse(stdout) as T;
   const error: Problem = stdout.startsWith('{"error":')
     ? JSON.parse(stdout).error

@@ -28,7 +28,7 @@ export interface Looked {
   readonly canStart: boolean;
 }
 
-const AS_ROOT = { asRoot: true, patient: true, timeoutMs: 300_000 };
+const AS_ROOT = { asRoot: true, timeoutMs: 300_000 };
 
 /** @throws OperatorError `ssh.*`, `node.missing` */
 export async function lookAt(ssh: Ssh, machine: Machine): Promise<Looked> {

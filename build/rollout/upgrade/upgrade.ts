@@ -4,7 +4,7 @@ import type { Check } from '../../../agent/workloads/upgrade/check.ts';
 import { isNeeded, objectionTo } from '../../../agent/workloads/upgrade/cli/words.ts';
 import type { Pace, StartFlags } from '../../../agent/workloads/upgrade/pace.ts';
 import { OperatorError } from '../../errors.ts';
-import type { Progress } from '../../progress.ts';
+import { type Progress, silentProgress } from '../../progress.ts';
 import { type NewAgent, updateAgent } from '../agent/update.ts';
 import { type Outcome, onEachMachine } from '../each-machine.ts';
 import type { Machine } from '../machine.ts';
@@ -35,7 +35,6 @@ interface Result {
 }
 
 const AT_ONCE = 32;
-const UNSHOWN: Progress = { step: (_title, work) => work(() => {}) };
 
 /** @throws OperatorError `upgrade.*`, `release.*`, `ssh.*` */
 export async function rollOutUpgrade(rollout: Rollout): Promise<Result> {
@@ -97,7 +96,7 @@ function onAll<T>(
   work: (machine: Machine) => Promise<T>,
 ): Promise<Outcome<T>[]> {
   return progress.step(title, () =>
-    onEachMachine(machines, work, { parallel: AT_ONCE, signal, progress: UNSHOWN, say: () => '' }),
+    onEachMachine(machines, work, { parallel: AT_ONCE, signal, progress: silentProgress, say: () => '' }),
   );
 }
 
