@@ -97,7 +97,10 @@ test('node settings become a file of the image, and defined files replace those 
   );
   const settings = plan.files.find(({ path }) => path === '/etc/clusteros/node.yaml');
   assert.equal(settings?.mode, 0o644);
-  assert.deepEqual(parse(settings?.text ?? ''), { cluster: { name: 'lab' }, ...definition.node });
+  const { backup: _unset, ...node } = definition.node;
+  assert.deepEqual(parse(settings?.text ?? ''), { cluster: { name: 'lab' }, ...node });
+  const [scheduled] = makePlans(define({ node: { backup: { keep: 3 } } }), HOST, {});
+  assert.equal(parse(scheduled.files.find(({ path }) => path === settings.path).text).backup.keep, 3);
   assert.equal(plan.ports.find(({ name }) => name === 'wireguard')?.port, 5182);
 });
 

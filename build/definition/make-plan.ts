@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
+import { backupSchema } from '../../agent/base/config/backup.ts';
 import type { Port } from '../../agent/base/config/ports.ts';
 import { settingsSchema } from '../../agent/base/config/settings.ts';
 import { portTable } from '../../agent/runtime/contract/ports.ts';
@@ -186,7 +188,9 @@ function hasK3s(layers: readonly Layer[]): boolean {
 }
 
 function nodeSettingsText({ name, node, users }: Definition): string {
-  const settings = { cluster: { name }, ...node, ...(users.length > 0 ? { users } : {}) };
+  // Agents without backups refuse the key, and `rollout agent` may bring one back.
+  const backup = isDeepStrictEqual(node.backup, backupSchema.parse({})) ? undefined : node.backup;
+  const settings = { cluster: { name }, ...node, backup, ...(users.length > 0 ? { users } : {}) };
   return `# Settings of the node agent, from the definition of the image. A node's seed can override them.\n${stringify(settings)}`;
 }
 
