@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { VOLUME } from '../../base/config/home.ts';
 import { AgentError } from '../../base/errors.ts';
 import { findMember } from '../../cluster/registry/find-node.ts';
-import { createKeep } from '../../cluster/registry/keep.ts';
+import { keepTogether } from '../../cluster/registry/keep.ts';
 import {
   defineOperation,
   type Member,
@@ -42,15 +42,13 @@ export const moveHome = defineOperation({
   async handle(context: OperationContext, { node, copy }) {
     const to = findMember(context.members(), node);
     const { record, view } = currentHome(context);
-    const keep = createKeep(context.etcd);
     const next = { ...lasting(record), ...afterRequest(record, view.server, to, copy) };
     const { progress, revision } = progressIn(context.get('registry'), 'backup-homes');
     // Backups of the empty server would expire those of the lost one.
     const pauses = !copy && to.id !== view.server && progress?.last !== undefined;
-    if (pauses && !(await keep('backup-homes', { ...progress, paused: true }, revision)))
-      throw notMoved('a backup started or ended at the same time', 'retry');
-    if (await keep('home', next, view.revision)) return view;
-    throw notMoved('another move changed at the same time', 'retry');
+    const pause = pauses ? [['backup-homes', { ...progress, paused: true }, revision] as const] : [];
+    if (await keepTogether(context.etcd, [['home', next, view.revision], ...pause])) return view;
+    throw notMoved('another move or a backup changed at the same time', 'retry');
   },
 });
 
