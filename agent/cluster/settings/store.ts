@@ -68,6 +68,11 @@ export function conclude(
   ]);
 }
 
+/** By the stamp of the registry. Pure. */
+export function isOnTrial(stamp: string | undefined): boolean {
+  return stamp?.endsWith(' -') === false;
+}
+
 async function swap(
   etcd: SettingsEtcd,
   before: Stored,

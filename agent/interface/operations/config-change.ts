@@ -11,6 +11,7 @@ import { count } from '../../base/plural.ts';
 import type { Revision, Trial } from '../../base/records/settings.ts';
 import { firstFew } from '../../base/terminal/table.ts';
 import { doneSchema } from '../../cluster/engine/done.ts';
+import { AFTER_RESTARTS, plannedAbsencesIn } from '../../cluster/registry/planned-absence.ts';
 import { nameIn } from '../../cluster/settings/differences.ts';
 import type { Report } from '../../cluster/settings/reports.ts';
 import { conclude, readRevision, readStored, startTrial } from '../../cluster/settings/store.ts';
@@ -53,6 +54,10 @@ export async function changeSettings(
     const [at, by] = [context.now().toISOString(), `${user}@${nameIn(get, context.self() ?? '')}`];
     const revision: Revision = { id: randomUUID(), number: last + 1, parent, values, changed, at, by };
     if (changed.some(canCutOff)) {
+      // Its gate would blame the new image for what the trial breaks.
+      const [restarting] = plannedAbsencesIn(context);
+      if (restarting !== undefined)
+        throw busy(`${nameIn(get, restarting)} is restarting for an upgrade`, AFTER_RESTARTS);
       const started = await trialOf(context, revision);
       if (!(await startTrial(etcd, stored, started))) continue;
       await awaitVerdict(context, started);
@@ -137,11 +142,14 @@ function aliveIn({ members }: ConfigContext): string[] {
     .map(({ id }) => id);
 }
 
-function busy(reason: string): AgentError {
+function busy(
+  reason: string,
+  fix = 'retry in a minute; node-agent config history shows the other change',
+): AgentError {
   return new AgentError({
     code: 'config.busy',
     exit: 'notDone',
     message: `cannot change the cluster's settings: ${reason}`,
-    fix: 'retry in a minute; node-agent config history shows the other change',
+    fix,
   });
 }

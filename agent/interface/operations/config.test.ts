@@ -27,3 +27,15 @@ test('concurrent changes add up, a stale edit is refused, and undo walks back', 
   await undo(2);
   assert.deepEqual(await names(), ['mail.port', 'shutdown.wait']);
 });
+
+test('while a node restarts for an upgrade, only settings without a trial change', async () => {
+  const upgrade = { value: JSON.stringify({ cluster: 'c', restarting: ['b'] }), revision: '1' };
+  const seen = { registry: { nodes: [], kept: { upgrade } }, consensus: { genesis: { uuid: 'c' } } };
+  const context = {
+    ...{ etcd: createMemoryEtcd(), get: (name) => seen[name], members: () => [] },
+    ...{ self: () => 'a', now: () => new Date(0), askSettings: async () => new Map() },
+  };
+  const set = (...pair) => changeConfig.handle(context, { set: [pair], user: 'root' });
+  await assert.rejects(set('mesh.mtu', '1300'), { code: 'config.busy', message: /b is restarting/ });
+  assert.equal((await set('shutdown.wait', '9')).revision, 1);
+});

@@ -12,11 +12,13 @@ function plan(
   candidates: string,
   silent: Readonly<Record<string, number>> = {},
   members = 'abcdefg',
+  planned = '',
 ) {
   return planSeats({
     servers: [...servers],
     candidates: [...candidates],
     members: new Set(members),
+    planned: new Set(planned),
     silentMs: (id) => (silent[id] === undefined ? undefined : silent[id] * MINUTE),
   });
 }
@@ -109,4 +111,11 @@ test('a node of Kubernetes goes when no member is it any more', () => {
   const names = { n1: 'a', n2: 'b', n3: 'c' };
   const called = new Map(Object.entries({ a: 'n1', b: 'n2', c: 'n3', d: 'n3', e: 'n5' }));
   assert.deepEqual(departed(nodes, { members: new Set('abcde'), called, names }), ['old', 'n3', 'n4']);
+});
+
+test('a server that restarts for an upgrade keeps its seat for 90 minutes', () => {
+  for (const candidates of ['abcd', 'abd']) {
+    assert.equal(plan('abc', candidates, { c: 89 }, 'abcd', 'c').leaves, undefined);
+    assert.equal(plan('abc', candidates, { c: 90 }, 'abcd', 'c').leaves, 'c');
+  }
 });

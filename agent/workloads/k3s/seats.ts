@@ -5,6 +5,7 @@ import { nodeId, parseValue } from '../../base/records/records.ts';
 import { barredIn } from '../../cluster/consensus/barred.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
+import { PLANNED_ABSENCE_MS, plannedAbsencesIn } from '../../cluster/registry/planned-absence.ts';
 
 /** Whose record it is, and whose place its servers have. */
 export const SERVER = 'k3s-server';
@@ -80,6 +81,8 @@ export interface Situation {
   readonly members: ReadonlySet<string>;
   /** How long a node has been silent, by gossip; undefined for a living one. */
   readonly silentMs: (id: string) => number | undefined;
+  /** Nodes that restart for an upgrade. */
+  readonly planned?: ReadonlySet<string>;
 }
 
 /** All of it but the servers. Pure. @param nowMs monotonic */
@@ -88,6 +91,7 @@ export function situationIn(view: Pick<View, 'get'>, nowMs: number): Omit<Situat
   const { nodes = [], evicted = [] } = view.get('registry') ?? {};
   return {
     candidates: candidatesIn(view),
+    planned: plannedAbsencesIn(view),
     members: new Set(nodes.map(({ id }) => id).filter((id) => !evicted.includes(id))),
     silentMs(id) {
       const member = gossip.get(id);
@@ -114,7 +118,7 @@ const REPLACED_MS = 10 * 60_000;
  * @param joined servers that are members of that etcd; another one waits for the dead like a new one
  */
 export function planSeats(
-  { servers, candidates, members, silentMs }: Situation,
+  { servers, candidates, members, silentMs, planned }: Situation,
   joined = servers,
 ): {
   readonly leaves?: string;
@@ -126,6 +130,7 @@ export function planSeats(
   const isLost = (id: string) => {
     if (!members.has(id)) return true;
     if (isAlive(id) || !isAwaited) return false;
+    if (planned?.has(id)) return (silentMs(id) ?? 0) >= PLANNED_ABSENCE_MS;
     return !candidates.includes(id) || (silentMs(id) ?? 0) >= REPLACED_MS;
   };
   const leaves = servers.length > 1 ? servers.find(isLost) : undefined;

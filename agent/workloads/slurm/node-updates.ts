@@ -33,6 +33,8 @@ export async function followNode(
   const room = await hasRoom(path.dirname(NODE_SPOOL), isDrained);
   // Every job that SLURM sent here would fail.
   if (room !== true && !isDrained) await update('state=drain', `reason=${room}`);
+  // Its slurmd did not run when the drain began.
+  else if (context.isDraining() && !isDrained) await update('state=drain', `reason=${SHUTS_DOWN}`);
   const isBack = isDrained && (state.reason?.startsWith(SHUTS_DOWN) || (isNew && state.reason === LEFT));
   if (!context.isDraining() && (isBack || isWholeAgain(state, room))) await update('state=resume');
   if (state.features !== features)

@@ -9,6 +9,7 @@ import { isUntouched } from '../../../cluster/consensus/untouched.ts';
 import { type Done, doneSchema } from '../../../cluster/engine/done.ts';
 import { selfIn } from '../../../cluster/engine/self.ts';
 import { signGenesis, uuidOf } from '../../../cluster/genesis/genesis-record.ts';
+import { AFTER_RESTARTS, plannedAbsencesIn } from '../../../cluster/registry/planned-absence.ts';
 import { defineOperation, LONG_MS, type Member } from '../../../runtime/contract/operation.ts';
 import { notNow } from '../../../runtime/contract/preconditions.ts';
 import type { ServiceContext, ServiceHooks } from '../../../runtime/contract/service.ts';
@@ -125,8 +126,10 @@ export const beginRestore = defineOperation({
   },
 });
 
-/** @returns whether the cluster is used. @throws AgentError `restore.node`, `restore.used` */
+/** @returns whether the cluster is used. @throws AgentError `restore.busy`, `restore.node`, `restore.used` */
 async function checkNodes(context: RestoreContext, force: boolean, uuid?: string): Promise<boolean> {
+  if (plannedAbsencesIn(context).size > 0)
+    throw refusal('busy', 'a node is restarting for an upgrade', AFTER_RESTARTS);
   const me = selfIn(context)?.identity.id;
   const isUsedOn = async ({ id, name }: Member): Promise<boolean> => {
     try {

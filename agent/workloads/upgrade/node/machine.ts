@@ -6,6 +6,7 @@ import { boottime, files } from '../../../base/host.ts';
 import { readRecord } from '../../../base/own-record.ts';
 import { KEYS } from '../../../base/records/keys.ts';
 import { UPGRADE } from '../../../cluster/registry/planned-absence.ts';
+import { isOnTrial } from '../../../cluster/settings/store.ts';
 import { recordSerial } from '../../../node/release/trust.ts';
 import type { RunningImage } from '../../../node/slots/running-image.ts';
 import type { Slots } from '../../../node/slots/slots.ts';
@@ -45,6 +46,8 @@ export function realMachine(
       const upgrade = parseUpgrade(context, read?.kvs[0]?.value);
       if (upgrade?.state !== 'running' || !upgrade.restarting.includes(me) || upgrade.skipped.includes(me))
         return false;
+      // It would be taken back for this node's silence.
+      if (isOnTrial(get('registry')?.settingsStamp)) return false;
       const voters = get('consensus')?.voters ?? [];
       const alive = context.members().filter(({ id, status }) => status === 'alive' && voters.includes(id));
       return !voters.includes(me) || mayRestart(voters.length, voters.length - alive.length);

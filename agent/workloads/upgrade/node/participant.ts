@@ -23,7 +23,7 @@ export interface Machine {
   /** @returns what it waits for */
   drain(upgrade: Upgrade): Promise<readonly string[]>;
   baseline(): Promise<Pick<Trial, 'expected' | 'keptRoles'>>;
-  /** By a fresh read of the record, and its own view of the voters. */
+  /** By a fresh read of the record, and its own view of the voters and the settings. */
   mayRestart(): Promise<boolean>;
   arm(trialSeconds: number): Promise<void>;
   /** `arm` was called lately, in this boot. */
@@ -101,7 +101,8 @@ export class Participant {
     // Before the last look at the record: whoever changes it later sees that this node is not to be counted on.
     stand({ step: 'restarting' });
     const trial = { run: upgrade.run, from: build, ...(await machine.baseline()) };
-    if (!(await machine.mayRestart())) return { step: 'drained', detail: 'waiting for the other voters' };
+    if (!(await machine.mayRestart()))
+      return { step: 'drained', detail: 'waiting for the other voters, or a change of settings' };
     await this.#save({ idle, trial });
     try {
       await machine.arm(upgrade.trialSeconds);

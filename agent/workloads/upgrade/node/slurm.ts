@@ -4,6 +4,7 @@ import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { View } from '../../../cluster/engine/controller.ts';
 import { stateOf } from '../../slurm/node-state.ts';
 import { slurm } from '../../slurm/programs.ts';
+import { isUp } from '../../slurm/recovery/retry.ts';
 
 type Node = Pick<View, 'get'>;
 
@@ -13,8 +14,8 @@ function runsSlurmd({ get }: Node): boolean {
   return get('workloads')?.some(({ name, state }) => name === 'slurm-node' && state === 'running') ?? false;
 }
 
-export async function controllerAnswers(): Promise<boolean> {
-  return / is UP\b/.test((await ask('scontrol', 'ping')) ?? '');
+export function controllerAnswers(): Promise<boolean> {
+  return isUp(ask);
 }
 
 /** Once it is resumed. Undefined without slurmd. */
