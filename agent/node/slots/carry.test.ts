@@ -75,7 +75,7 @@ carry $b $a; grep -r ann a/etc || ls a/root/.ssh; cat a/etc/clusteros/* a/etc/sy
 });
 
 test('the list of further places is read as editors save it', { skip }, async (t) => {
-  const list = String.raw`printf '\357\273\277/opt/my tool/ \r\n# /opt/other\r\n\r\n/\r\n  /etc/last'`;
+  const list = String.raw`printf '\357\273\277/opt/my tool/ \r\n# /opt/other\r\n\r\n/\r\n/opt/none\r  /etc/last'`;
   const script = `mkdir -p 'a/opt/my tool'; touch 'a/opt/my tool/x' a/opt/other a/etc/last
 for code in UTF-8 UTF-16LE UTF-16BE; do
   ${list} | iconv -f UTF-8 -t $code >a/etc/clusteros/keep; carry $a $b; echo b/opt/* b/etc/l*; rm -r b/opt b/etc/last

@@ -19,7 +19,7 @@ kept_places() {
   # Without its list of clients, the server of home directories would refuse to give them their locks back.
   printf '%s\n' root boot/grub/clusteros.cfg var/lib/nfs/nfsdcld
   [ ! -f "$1/etc/clusteros/keep" ] ||
-    { tr -d '\000\r' <"$1/etc/clusteros/keep" && echo; } |
+    { tr -d '\000' <"$1/etc/clusteros/keep" | tr '\r' '\n' && echo; } |
     sed -n -E '1s/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)//; s/[[:space:]/]+$//; s,^[[:space:]]*/+,,p'
 }
 
