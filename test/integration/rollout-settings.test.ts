@@ -70,8 +70,6 @@ test('rollout settings changes the cluster, single nodes, and older agents', { s
     await old.build(old.folder, 'agent', '--output', desk.at('old-agent'));
     await engine.run(['cp', desk.at('old-agent'), `${three.node.container}:${AGENT_PATH}.old`]);
     await three.must(['mv', `${AGENT_PATH}.old`, AGENT_PATH]);
-    // The file of today's image has settings that this agent does not know.
-    await three.must(['rm', three.paths.config]);
     await three.must(['systemctl', 'restart', 'node-agent.service'], { timeoutMs: WAIT.deadlineMs });
     await settled(machines, WAIT);
     assert.deepEqual(await give('log: {level: warning}'), ['cluster', 'cluster', 'seed']);

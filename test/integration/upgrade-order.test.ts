@@ -11,7 +11,7 @@ import { eventually } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { ROOT } from '../images.ts';
 
-const skip = depth('four containers take their turns in an upgrade and a rollback, under jobs', 10);
+const skip = depth('four containers take their turns in an upgrade and a rollback, under jobs', 4);
 const WAIT = { deadlineMs: 600_000, everyMs: 2_000 };
 const PREPARE = `mv /usr/bin/systemd-run /usr/bin/systemd-run.real; cat >/usr/bin/systemd-run; chmod +x /usr/bin/systemd-run
 echo 'd /run/clusteros/state' >/etc/tmpfiles.d/slots.conf; mkdir /run/clusteros/state; touch /etc/bad-image; systemctl restart node-agent`;
@@ -86,12 +86,13 @@ test('a bad image stops the upgrade; then all nodes go there and back, and each 
 
     await eachRanOnce(machines, accepted, first);
     t.diagnostic(`${accepted.length} jobs, the last with the id ${accepted.at(-1).job}`);
-    assert.deepEqual(await voters(), before);
     const drains = () => first.must(['sinfo', '--list-reasons', '--noheader', '--format=%N %E']);
     await eventually(
       "only the operator's drain is left",
       async () => (await drains()).trim() === 'node4 mine',
       WAIT,
     );
+    await first.must(['node-agent', 'slurm', 'resume', 'node4']);
+    assert.deepEqual(await voters(), before);
   });
 });

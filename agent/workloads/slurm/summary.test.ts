@@ -21,6 +21,11 @@ test('the summary counts jobs and nodes by state, and its numbers include states
   assert.deepEqual([numbers.nodes_idle, numbers.nodes_down, numbers.nodes_drained], [2, 1, 0]);
 });
 
+test('the reason of an ended drain is no trouble', () => {
+  const [node] = nodesIn('node1|gpu|idle|4|8000|10.42.0.1|2026-12-24T10:00:00|shutdown or reboot');
+  assert.deepEqual([node?.state, node?.trouble], ['idle', undefined]);
+});
+
 test('a job without a memory request fits beside others on the smallest node', () => {
   assert.equal(memoryPerProcessor(nodesIn(SHOWN)), 500);
   assert.equal(memoryPerProcessor([]), undefined);

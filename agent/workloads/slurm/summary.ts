@@ -93,8 +93,10 @@ export function nodesIn(shown: string): SeenNode[] {
         processors: Number.parseInt(processors, 10),
         memory: Number.parseInt(memory, 10),
         address,
-        // The time is `Unknown` without a reason.
-        ...(/^\d/.test(since) ? { trouble: { since, reason: reason.join('|') } } : {}),
+        // The time is `Unknown` without a reason. A node that was resumed just after its boot keeps its old one (SLURM 24.11).
+        ...(/^\d/.test(since) && !/^(idle|mixed|allocated|completing)$/.test(state)
+          ? { trouble: { since, reason: reason.join('|') } }
+          : {}),
       },
     ];
   });
