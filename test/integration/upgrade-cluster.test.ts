@@ -19,7 +19,7 @@ import {
 } from '../upgrade/lab.ts';
 import { projectOf } from '../upgrade/project.ts';
 
-const skip = depth("three machines of e3b34e43 go to today's image and back, under jobs", 40);
+const skip = depth("three machines of e3b34e43 go to today's image and back, under jobs", 50);
 const HOUR_MS = 3_600_000;
 const FIXED = '169.254.7.7/16';
 const NODES = [
@@ -104,7 +104,9 @@ test("three machines of e3b34e43 go to today's image and back, and each job runs
       async () => assert.equal(await shell(first, 'squeue -h'), ''),
       SLOWLY,
     );
-    const lines = (await all((node) => shell(node, `cd ${LEDGER}; grep -r .`))).join('\n').split('\n');
+    // A node may have had no job.
+    const ledgers = await all((node) => shell(node, `cd ${LEDGER}; grep -r . || [ $? = 1 ]`));
+    const lines = ledgers.filter(Boolean).join('\n').split('\n');
     const tags = new Set([...accepted, ...lines.map((line) => line.split(':')[0])]);
     assert.deepEqual(lines.sort(), [...tags].flatMap((tag) => [`${tag}:begin`, `${tag}:end`]).sort());
     assert.ok(accepted.length > 10);
