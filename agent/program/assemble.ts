@@ -18,7 +18,7 @@ import { createConsensus } from '../cluster/consensus/consensus.ts';
 import { createDiscovery } from '../cluster/discovery/discovery.ts';
 import { ownCardOf } from '../cluster/discovery/own-card.ts';
 import { unitsFor } from '../cluster/engine/choose-units.ts';
-import { type Engine, runControllers } from '../cluster/engine/controller.ts';
+import { AGAIN, type Engine, runControllers } from '../cluster/engine/controller.ts';
 import { graphText } from '../cluster/engine/graph.ts';
 import type { HaltReason } from '../cluster/engine/halt-reason.ts';
 import type { Resources } from '../cluster/engine/resources.ts';
@@ -302,6 +302,6 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
       ...{ operations, events, metrics: snapshot.metrics, targets: snapshot.targets },
       graph: () => graphText(controllers),
     },
-    done: engine.done,
+    done: engine.done.finally(() => stop.reason === AGAIN && states.close()),
   };
 }

@@ -36,13 +36,14 @@ const TIME: Time = { nowMs: clock.monotonicMs, pause: clock.pause };
 const FACTS_MS = 1_000;
 
 /** The states of roles on this node: of those that it holds, and copies of others. */
-export function createReplicas(deps: ReplicasDeps): StateKeepers & Pick<Stores, 'erase'> {
+export function createReplicas(deps: ReplicasDeps): StateKeepers & Pick<Stores, 'erase' | 'close'> {
   const { paths, channel, client, get } = deps;
-  const { storeOf, erase } = createStores(paths, () => get('consensus')?.genesis);
+  const { storeOf, erase, close } = createStores(paths, () => get('consensus')?.genesis);
   serveCopies({ channel, get, client, storeOf });
   const keepers = new Map<string, StateKeeper>();
   return {
     erase,
+    close,
     keeperOf(role) {
       if (role.state === undefined) return undefined;
       const keeper = keepers.get(role.name) ?? createKeeper(deps, role, role.state, storeOf);

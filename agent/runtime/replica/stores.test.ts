@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { createDraft } from './pack-writer.ts';
@@ -35,4 +35,13 @@ test('a node that joins another cluster takes copies from a holder with a lower 
 test('a recovered cluster keeps the copies of its ancestor', async (t) => {
   const { store } = await moved(t, { uuid: 'heir', ancestors: ['first'] });
   assert.equal(store.head, '90.1.0');
+});
+
+test('closed stores leave no file open, and open none', async (t) => {
+  const { storeOf, close } = createStores(makeSandbox(t).paths, () => undefined);
+  await write(await storeOf('queue'), '1');
+  const before = readdirSync('/proc/self/fd').length;
+  await close();
+  await assert.rejects(storeOf('queue'), /the agent is stopping/);
+  assert.equal(readdirSync('/proc/self/fd').length, before - 1);
 });

@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import { AgentError } from '../../base/errors.ts';
 import { appendLog, files, folders } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { Genesis } from '../../base/records/card.ts';
@@ -12,6 +13,8 @@ export interface Stores {
   storeOf(role: string): Promise<Store>;
   /** Remove this node's copy of a role's state. */
   erase(role: string): Promise<void>;
+  /** For good. The agent may start again in this process, and Node exits when it collects an open file. */
+  close(): Promise<void>;
 }
 
 /** Where the copies of the states lie, each in a folder with the name of its role. */
@@ -36,10 +39,15 @@ export function createStores(
   const ownerFile = `${folder}.cluster`;
   const open = new Map<string, Store>();
   const { exclusive } = createTurns();
+  let isClosed = false;
 
-  const setAside = async (): Promise<void> => {
+  const closeAll = async (): Promise<void> => {
     for (const store of open.values()) await store.close();
     open.clear();
+  };
+
+  const setAside = async (): Promise<void> => {
+    await closeAll();
     await folders.removeTree(notesFolder(paths));
     if ((await files.look(folder)) === undefined) return;
     await folders.removeTree(`${folder}.old`);
@@ -55,6 +63,12 @@ export function createStores(
 
   const storeOf = (role: string) =>
     exclusive(async () => {
+      if (isClosed)
+        throw new AgentError({
+          code: 'file.unreadable',
+          exit: 'notRunning',
+          message: 'the agent is stopping',
+        });
       const cluster = clusterNow();
       if (cluster !== undefined) await claim(cluster);
       const store = open.get(role) ?? (await openStore(appendLog.openDisk(path.join(folder, role))));
@@ -70,5 +84,10 @@ export function createStores(
       await folders.removeTree(path.join(folder, role));
     });
 
-  return { storeOf, erase };
+  const close = (): Promise<void> => {
+    isClosed = true;
+    return exclusive(closeAll);
+  };
+
+  return { storeOf, erase, close };
 }
