@@ -1,4 +1,5 @@
 import { AgentError } from '../../base/errors.ts';
+import type { View } from '../engine/controller.ts';
 import type { Gossip, KnownCard } from '../engine/resources.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import type { Target } from './channel/types.ts';
@@ -7,6 +8,10 @@ import type { Target } from './channel/types.ts';
 export interface NodesSeen {
   readonly cards: readonly KnownCard[];
   readonly gossip: Gossip | undefined;
+}
+
+export function nodesSeenIn({ get }: Pick<View, 'get'>): NodesSeen {
+  return { cards: get('cards') ?? [], gossip: get('gossip') };
 }
 
 /** Where the agent of a node listens. @throws AgentError `node.silent` when nobody knows */

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { AgentError, expected } from '../../../base/errors.ts';
 import { clock, files } from '../../../base/host.ts';
 import { uuidSchema } from '../../../base/records/card.ts';
-import { callNode } from '../../../cluster/discovery/call-node.ts';
+import { callNode, nodesSeenIn, targetOf } from '../../../cluster/discovery/call-node.ts';
 import type { Controller, Outcome } from '../../../cluster/engine/controller.ts';
 import { needRoom } from '../../../runtime/contract/disk-space.ts';
 import { mayHoldSecrets } from '../../../runtime/contract/placement.ts';
@@ -53,7 +53,9 @@ export async function prepareNode(
   id: string,
   uuid?: string,
 ): Promise<{ isUsed: boolean }> {
-  return z.object({ isUsed: z.boolean() }).parse(await askNode(context, id, PREPARE, { uuid }));
+  return z
+    .object({ isUsed: z.boolean() })
+    .parse(await callNode(context.channel, nodesSeenIn(context), id, PREPARE, { uuid }));
 }
 
 /** On the founder, which switches last: afterwards it has another key than nodes that were not told. */
@@ -65,10 +67,18 @@ export function announceController(context: ServiceContext): { controller: Contr
   async function tell(order: Order, id: string): Promise<string[]> {
     // Nodes get the core secret when they become core nodes.
     const theirs: Order = { ...order, keys: { ...order.keys, core: undefined }, untold: [] };
-    const answer = await askNode(context, id, COMMIT, theirs).catch((error) =>
-      expected(error, 'node.silent'),
-    );
-    return answer === undefined ? [id] : [];
+    try {
+      const { peer, refused } = await context.channel.call(
+        targetOf(nodesSeenIn(context), id),
+        COMMIT,
+        theirs,
+      );
+      // A node whose answer was lost has the key of the backup by now, and cannot answer again.
+      return peer?.id === id || refused?.code === 'other-key' ? [] : [id];
+    } catch (error) {
+      expected(error, 'node.silent');
+      return [id];
+    }
   }
 
   const controller: Controller = {
@@ -90,13 +100,4 @@ export function announceController(context: ServiceContext): { controller: Contr
     },
   };
   return { controller, announce: () => nudge() };
-}
-
-function askNode(
-  { channel, get }: ServiceContext,
-  id: string,
-  kind: string,
-  body: unknown,
-): Promise<unknown> {
-  return callNode(channel, { cards: get('cards') ?? [], gossip: get('gossip') }, id, kind, body);
 }

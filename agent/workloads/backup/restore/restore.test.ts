@@ -13,6 +13,7 @@ import { holdKey, loadKey } from '../../../node/identity/key-store.ts';
 import { readRecord } from '../../../runtime/replica/record.ts';
 import { verifyState } from '../states.ts';
 import { scratch, unpack } from '../testing/stored.ts';
+import { announceController } from './announce.ts';
 import { finishRestore } from './finish.ts';
 import type { Site } from './operations.ts';
 import { loadOrder, replacedFolder, saveOrder } from './order.ts';
@@ -110,4 +111,18 @@ test('a switch that stops halfway finishes at the next start, and keeps the old 
   assert.deepEqual([readdirSync(`${state}/etcd`), readdirSync(`${replaced}/replicas`)], [['new'], ['old']]);
   assert.deepEqual(await loadDurable(state), { genesis, confirmed: true, started: true });
   assert.equal(readFileSync(`${state}/identity.json`, 'utf8'), 'mine');
+});
+
+test('the founder waits for a silent node, but not for one that has switched without an answer', async (t) => {
+  const paths = { state: scratch(t) };
+  const keys = { cluster: randomBytes(32).toString('base64') };
+  await saveOrder(paths, { version: 1, step: 'announce', genesis, keys, keepsOld: false, untold: [OTHER] });
+  const results = [{ failed: 'no answer' }, { refused: { code: 'other-key' } }];
+  const seen = { cards: [{ address: '127.0.0.1', card: { id: OTHER, ports: {} } }] };
+  const channel = { call: async () => results.shift() };
+  const { controller } = announceController({ paths, channel, get: (name) => seen[name], again: () => {} });
+  for (const step of ['announce', 'clear']) {
+    await controller.reconcile({});
+    assert.equal((await loadOrder(paths)).step, step);
+  }
 });

@@ -3,7 +3,7 @@ import * as path from 'node:path';
 import * as z from 'zod';
 import { AgentError, expected } from '../../../base/errors.ts';
 import { files } from '../../../base/host.ts';
-import { type NodesSeen, targetOf } from '../../../cluster/discovery/call-node.ts';
+import { nodesSeenIn, targetOf } from '../../../cluster/discovery/call-node.ts';
 import { receiveFile, sendFile } from '../../../cluster/discovery/file-transfer.ts';
 import { verifyRelease } from '../../../node/release/trust.ts';
 import { digest, LONGEST_RECORD, nameOf, recordsIn } from '../../../node/slots/bundle.ts';
@@ -97,13 +97,19 @@ export async function fetchIndex(
     mostBytes: LARGEST_INDEX,
     signal,
   };
-  const fetched = receiveFile(context.channel, nodesOf(context), peer, request, async (answer, pieces) => {
-    const signed = signedSchema.safeParse(answer).data;
-    if (signed === undefined) return false;
-    await verifyRelease(context.paths, 'image', signed, store.bundle);
-    await putIndex(store, signed, pieces);
-    return true;
-  });
+  const fetched = receiveFile(
+    context.channel,
+    nodesSeenIn(context),
+    peer,
+    request,
+    async (answer, pieces) => {
+      const signed = signedSchema.safeParse(answer).data;
+      if (signed === undefined) return false;
+      await verifyRelease(context.paths, 'image', signed, store.bundle);
+      await putIndex(store, signed, pieces);
+      return true;
+    },
+  );
   return (await fetched.catch((error) => expected(error, 'node.silent'))) ?? false;
 }
 
@@ -116,7 +122,7 @@ export async function fetchChunks(
 ): Promise<number> {
   let bytes = 0;
   try {
-    const target = targetOf(nodesOf(context), peer);
+    const target = targetOf(nodesSeenIn(context), peer);
     const options = { streamBytes: BATCH * LONGEST_RECORD };
     const { answer, stream } = await context.channel.open(target, CHUNKS, { bundle: store.bundle }, options);
     try {
@@ -144,10 +150,6 @@ async function* inBatches(digests: AsyncIterable<string>): AsyncGenerator<Readon
     batch.clear();
   }
   if (batch.size > 0) yield batch;
-}
-
-function nodesOf({ get }: Peering): NodesSeen {
-  return { cards: get('cards') ?? [], gossip: get('gossip') };
 }
 
 function brokenOff(cause: Error): never {
