@@ -16,7 +16,7 @@ const WAIT = { deadlineMs: 90_000, everyMs: 1_000 };
 const skip = depth('rollout settings: the cluster, single nodes, labels, an agent of e3b34e43', 4);
 const OPEN_SSH = `useradd -m -p '*' ops && install -D -o ops -m 600 /dev/stdin ~ops/.ssh/authorized_keys &&
 echo 'ops ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers.d/ops &&
-ssh-keygen -A && mkdir -p -m 755 /run/sshd && systemd-run --service-type=forking /usr/sbin/sshd`;
+ssh-keygen -A && mkdir -p -m 755 /run/sshd && systemd-run --service-type=notify /usr/sbin/sshd -D`;
 
 function prints(machine: Machine, command: string, pattern: RegExp): Promise<void> {
   const check = async () => assert.match(await machine.must(command.split(' ')), pattern);
@@ -70,6 +70,8 @@ test('rollout settings changes the cluster, single nodes, and older agents', { s
     await old.build(old.folder, 'agent', '--output', desk.at('old-agent'));
     await engine.run(['cp', desk.at('old-agent'), `${three.node.container}:${AGENT_PATH}.old`]);
     await three.must(['mv', `${AGENT_PATH}.old`, AGENT_PATH]);
+    // The file of today's image has settings that this agent does not know.
+    await three.must(['rm', three.paths.config]);
     await three.must(['systemctl', 'restart', 'node-agent.service'], { timeoutMs: WAIT.deadlineMs });
     await settled(machines, WAIT);
     assert.deepEqual(await give('log: {level: warning}'), ['cluster', 'cluster', 'seed']);
