@@ -15,7 +15,7 @@ import { eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
 import { buildWithCli } from '../images.ts';
 
-const DEFINITION = 'name: cosbackup\nlayers: { accounting: true }\npackages: [age]\n';
+const DEFINITION = 'name: cosbackup\nlayers: { accounting: true, jupyterhub: true }\npackages: [age]\n';
 const SOON = { deadlineMs: 150_000, everyMs: 2_000 };
 const LONG = { timeoutMs: 180_000 };
 const FILE = '/root/lab.age';
@@ -23,6 +23,9 @@ const RESTORE = `node-agent backup restore ${FILE} --identity /root/key --yes`;
 const SSHD = 'ssh-keygen -A; mkdir -p /run/sshd; systemd-run --unit=vault /usr/sbin/sshd -D';
 const FACTS = `id alice; getent shadow alice | cut -d: -f2; node-agent ca show; node-agent key show --yes
 squeue --noheader --sort=i --format='%i %j %u %T'; sacct -aXnP -S now-1days -E now -s CD -o JobID,JobName,User`;
+const HUB = 'curl -fsS -b /root/cookies -c /root/cookies http://jupyter:8000/hub';
+const LOG_IN = `${HUB}/login >/dev/null
+${HUB}/login -d "username=alice&password=First-choice-1&_xsrf=$(awk '/_xsrf/ { print $7 }' /root/cookies)"`;
 
 const sh = (machine: Machine, script: string): Promise<string> => machine.must(['sh', '-ec', script], LONG);
 const shows = (machine: Machine, script: string, wanted: RegExp): Promise<unknown> =>
@@ -46,6 +49,7 @@ test('a scheduled backup restores the same cluster on empty machines', {
   const built = await buildWithCli({
     output: folder,
     cwd: folder,
+    env: { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' },
     args: ['--base', 'debian-13', '--target', 'docker'],
   });
   const { cluster, end } = await containers({
@@ -62,6 +66,8 @@ test('a scheduled backup restores the same cluster on empty machines', {
     await vault.stopAgent();
     await useCluster(a);
     await settled([a, b, c], SOON);
+    await shows(a, `${LOG_IN}; ${HUB}/home`, /alice/);
+    const cookies = await a.readText('/root/cookies');
     const before = await sh(a, FACTS);
     assert.match(before, /uid=20001.*BEGIN CERTIFICATE.*\d waits alice PENDING.*\d\|ran\|alice/s);
 
@@ -70,19 +76,19 @@ test('a scheduled backup restores the same cluster on empty machines', {
     const recipients = [(await sh(vault, 'age-keygen -y /root/key')).trim()];
     const homes = { repository: `sftp:keeper@${vault.address}:homes`, keep: 2 };
     const backup = { to: `keeper@${vault.address}:my backups`, recipients, keep: 2, hours: 0.01, homes };
-    await configure([a, b, c], { ...backup, homes: {} });
+    await configure(a, { ...backup, homes: {} });
     await shows(
       b,
       'node-agent status || true',
-      /cluster: none yet; failed on node\d: .*Permission\s+denied/s,
+      /cluster: \d min ago, \S+first.age; failed on node\d: .*Permission\s+denied/s,
     );
     await vault.writeFile('/home/keeper/.ssh/authorized_keys', await sh(a, 'node-agent backup ssh-key'));
     await sh(vault, 'mkdir "/home/keeper/my backups"; chown -R keeper /home/keeper');
-    await configure([a, b, c], backup);
+    await configure(a, backup);
     await shows(
       b,
       'node-agent status || true',
-      /cluster: \d min ago, keeper@\S+ \S+\n.*homes: \d min ago, \S+\n/,
+      /cluster: \d min ago, keeper@\S+\s+\S+age\n.*homes: \d min ago, \S+\n/,
     );
     await sh(a, 'node-agent backup run');
     await refusesBadInput(a);
@@ -103,14 +109,18 @@ test('a scheduled backup restores the same cluster on empty machines', {
     const [first, second] = fresh;
     await first.writeFile('/root/key', await vault.readText('/root/key'));
     await first.writeFile(FILE, Buffer.from(await sh(vault, `base64 ${FILE}`), 'base64'));
-    assert.match(await sh(first, RESTORE), /^restored .* on 3 nodes.*differ.*backup\.to/s);
+    assert.match(await sh(first, RESTORE), /^restored .* on 3 nodes/);
     await eventuallyHolds(
       'it is the same cluster',
       async () => assert.equal(await sh(second, FACTS), before),
       SOON,
     );
     await settled(fresh, SOON);
-    await configure(fresh, { ...backup, hours: 24 });
+    await shows(second, 'node-agent config show --origin', /^backup\.keep +cluster +2$/m);
+    await sh(first, 'node-agent config set backup.hours=24');
+    // The hub's database has the id that the cookie names.
+    await second.writeFile('/root/cookies', cookies);
+    await shows(second, `${HUB}/home`, /alice/);
     await shows(first, 'node-agent status || true', /homes: .*jobs\s+wait/s);
     await sh(second, 'scontrol release $(squeue -h -o %i)');
     await shows(second, 'node-agent status || true', /0 jobs running, 1 pending; nodes: 3 idle/);
@@ -135,15 +145,15 @@ async function install(cluster: DockerCluster): Promise<[DockerMachine, DockerMa
   return [...nodes];
 }
 
-async function configure(machines: readonly Machine[], backup: object): Promise<void> {
-  const text = JSON.stringify({ cluster: { name: 'cosbackup' }, backup });
-  for (const machine of machines) await machine.writeFile(machine.paths.config, text, 0o600);
+async function configure(node: Machine, backup: object): Promise<void> {
+  await node.writeFile('/root/settings.yaml', JSON.stringify({ backup }));
+  await sh(node, 'node-agent config apply /root/settings.yaml');
 }
 
 async function useCluster(node: Machine): Promise<void> {
   await sh(node, 'node-agent admission close --yes');
   await shows(node, 'echo long-enough | node-agent backup create /root/first.age', /^saved/);
-  await sh(node, 'node-agent user add bob; node-agent user add alice');
+  await sh(node, 'node-agent user add bob; echo First-choice-1 | node-agent user add alice --password');
   await shows(node, 'scontrol show config', /accounting_storage\/slurmdbd/);
   await sh(
     node,

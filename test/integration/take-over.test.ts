@@ -11,6 +11,7 @@ import { LIVE_LIMIT_MS } from '../install/machines.ts';
 import { disc, seedVolume } from '../install/media.ts';
 import { factsOf, machineOn, oneRootNode } from '../install/one-root.ts';
 import { operatorDesk } from '../ssh/desk.ts';
+import { shell, slotOf, untilUpgrade } from '../upgrade/lab.ts';
 
 /** Another name than the node's cluster has. Without SLURM, which keeps an emulated processor busy. */
 const DEFINITION = `name: take-over
@@ -57,10 +58,10 @@ test('the installer takes over a disk of a539aac, across a power cut', {
   await assertSameNode(await start(), old.facts);
 });
 
-test('rollout install takes over a running node of a539aac', {
-  skip: depth('a disk with one root, taken over by kexec', 12),
+test('rollout install takes over a running node of a539aac, which then takes a bundle', {
+  skip: depth('a disk with one root, taken over by kexec and upgraded', 30),
 }, async (t) => {
-  const { write, rollout, old, iso, start } = await prepare(t);
+  const { at, write, rollout, old, iso, start } = await prepare(t);
   const machine = await start({ seed: old.seed });
   await waitUntilBooted(machine);
   const login = `host: 127.0.0.1, port: ${machine.forwarded(22)}, user: clusteros, key: "${old.key}"`;
@@ -71,4 +72,13 @@ test('rollout install takes over a running node of a539aac', {
   assert.equal(result.outcome, 'installed', JSON.stringify(result));
   await assertSameNode(machine, old.facts);
   assert.equal((await install('--take-over')).outcome, 'unchanged');
+
+  write('cluster.yaml', `${DEFINITION}files: [{path: /etc/new, text: new}]`);
+  const args = ['--base', 'debian-13', '--target', 'upgrade'];
+  const { image: bundle } = await buildWithCli({ output: at('dist'), cwd: at('.'), args });
+  const { exitCode, stdout } = await rollout('upgrade', bundle);
+  assert.equal(exitCode, 0, stdout);
+  await untilUpgrade(machine, /upgrade to \w+ is done$/);
+  assert.deepEqual([await slotOf(machine), await shell(machine, 'cat /etc/new')], ['4', 'new']);
+  assert.deepEqual(await factsOf(machine), old.facts);
 });

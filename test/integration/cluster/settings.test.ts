@@ -96,13 +96,13 @@ test('settings reach every node of a closed cluster, and follow a restore', {
     });
     await step(t, 'a node that starts without a quorum uses the copy on its disk', async () => {
       for (const machine of [b, c, worker]) await machine.powerCut();
+      await print([a], 'node-agent status', /no quorum: 1 of 3/);
       await a.killAgent();
       await a.startAgent();
       await notes(a, /^revision 7$/);
       assert.equal(await config(a, 'show', 'mesh.port'), '51830\n');
     });
     await step(t, 'an older snapshot brings its settings, and the newer ones can be applied', async () => {
-      await print([a], 'node-agent status', /no quorum: 1 of 3/);
       await agent(a, 'recover', '--from-snapshot', '/tmp/before.db', '--yes');
       await notes(a, /^revision 5$/);
       await listenOn([a], 51820);
