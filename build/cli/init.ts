@@ -20,7 +20,7 @@ import { KEY_NAME, SEED_INTENT, seedInput } from './seed.ts';
 /** FAT, for it can be edited by hand. */
 const SEED_NAME = 'seed.img';
 /** What must never reach a repository: the keys, and the seeds that carry one. */
-const IGNORED = [KEY_NAME, SECRET_KEY_NAME, 'seed/', 'seed.iso', 'seed.img'] as const;
+const IGNORED = [KEY_NAME, SECRET_KEY_NAME, 'backup.key', 'seed/', 'seed.iso', 'seed.img'] as const;
 
 interface InitResult {
   readonly folder: string;

@@ -140,6 +140,7 @@ test('an existing ignore file is kept, and only missing lines are added', () => 
   const present = Buffer.from('caf\u00e9\ncluster.key', 'latin1');
   const added = lines(present);
   assert.match(added, /^\n# Secrets/);
+  assert.match(added, /^backup\.key$/m);
   assert.doesNotMatch(added, /^cluster\.key$/m);
   assert.equal(lines(Buffer.concat([present, Buffer.from(added)])), '');
   assert.equal(lines(Buffer.from(lines(Buffer.alloc(0)).replaceAll('\n', '\r\n'))), '');
