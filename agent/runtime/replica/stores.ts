@@ -13,7 +13,7 @@ export interface Stores {
   storeOf(role: string): Promise<Store>;
   /** Remove this node's copy of a role's state. */
   erase(role: string): Promise<void>;
-  /** For good. The agent may start again in this process, and Node exits when it collects an open file. */
+  /** None opens afterwards. The agent may start again in this process, and Node exits when it collects an open file. */
   close(): Promise<void>;
 }
 
