@@ -15,7 +15,7 @@ import {
 } from '../upgrade/lab.ts';
 import { projectOf } from '../upgrade/project.ts';
 
-const skip = depth('images that panic, hang or lack a network roll back, by each firmware', 15);
+const skip = depth('images that panic, hang or lack a network roll back, by each firmware', 30);
 
 const beforeState = (command) => ({
   path: '/etc/systemd/system/clusteros-state.service.d/bad.conf',

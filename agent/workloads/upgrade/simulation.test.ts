@@ -106,6 +106,7 @@ class World {
         this.restarts.push({ node, beside: this.nodes.filter((it) => it.try !== undefined || it.onTrial) });
         Object.assign(node, { try: 1 - node.slot, offFor: 1 + this.random.below(8) });
       }),
+      isShuttingDown: async () => false,
       isArmed: async () => node.try !== undefined,
       gate: async () => ({ unmet: node.age < 2 || this.isBad(node) ? ['SSH'] : [], isSystemUp: true }),
       commit: writing(() => Object.assign(node, { good: node.slot, onTrial: false })),

@@ -2,7 +2,7 @@
 import * as path from 'node:path';
 import * as z from 'zod';
 import { expected } from '../../../base/errors.ts';
-import { boottime, files } from '../../../base/host.ts';
+import { boottime, files, programs } from '../../../base/host.ts';
 import { readRecord } from '../../../base/own-record.ts';
 import { KEYS } from '../../../base/records/keys.ts';
 import { UPGRADE } from '../../../cluster/registry/planned-absence.ts';
@@ -59,6 +59,10 @@ export function realMachine(
     async isArmed() {
       const atMs = await readRecord(armedAt, 64, z.number());
       return atMs !== undefined && boottime.sinceBootMs() - atMs < SHUTDOWN_MS;
+    },
+    async isShuttingDown() {
+      const asked = programs.run(['systemctl', 'is-system-running'], { timeoutMs: 10_000 });
+      return (await asked.catch((error) => expected(error, 'program.')))?.stdout.trim() === 'stopping';
     },
     gate: (expected) => judgeGate(context, expected),
     async commit(serial) {

@@ -28,6 +28,7 @@ export interface Machine {
   arm(trialSeconds: number): Promise<void>;
   /** `arm` was called lately, in this boot. */
   isArmed(): Promise<boolean>;
+  isShuttingDown(): Promise<boolean>;
   gate(
     expected: readonly string[],
   ): Promise<{ readonly unmet: readonly string[]; readonly isSystemUp: boolean }>;
@@ -136,7 +137,9 @@ export class Participant {
       return undefined;
     }
     const { unmet, isSystemUp } = await machine.gate(trial.expected);
-    if (unmet.join() !== trial.unmet?.join()) await this.#save({ idle, trial: { ...trial, unmet } });
+    // The shutdown that ends a trial stops SSH and more, which would hide the cause.
+    if (unmet.join() !== trial.unmet?.join() && !(await machine.isShuttingDown()))
+      await this.#save({ idle, trial: { ...trial, unmet } });
     this.#mayHoldRoles = trial.keptRoles && isSystemUp;
     if (unmet.length > 0) return { step: 'trial', detail: `waiting for ${firstFew(unmet)}` };
     await machine.commit(idle?.serial);
