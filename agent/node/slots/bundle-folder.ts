@@ -24,10 +24,11 @@ export async function findBundle(place: string): Promise<{ readonly file: string
     others.length > 0 ||
     ![name, indexOf(name), SUMS].every((it) => names.includes(it))
   ) {
+    const fault = (await files.look(place)) === undefined ? 'does not exist' : 'is not an upgrade bundle';
     throw new AgentError({
       code: 'upgrade.no-bundle',
       exit: 'usage',
-      message: `${place} is not an upgrade bundle: expected a folder with one NAME.bundle, NAME.index and ${SUMS}`,
+      message: `${place} ${fault}: expected a folder with one NAME.bundle, NAME.index and ${SUMS}`,
       fix: 'pass the whole folder that clusteros-build image --target upgrade made',
     });
   }
