@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { verifySigned } from '../../agent/node/release/trust.ts';
@@ -11,7 +12,7 @@ import { files } from '../host.ts';
 import { proofFor } from '../rollout/agent/proof.ts';
 import { publicReleaseKey, releaseKeyOf, signKeyFor } from './release-key.ts';
 import { sealFolder } from './seal.ts';
-import { createSignKey } from './sign-key.ts';
+import { createSignKey, readPublicKey, readSignKey } from './sign-key.ts';
 import { ARTIFACT, artifactFolder, manifestOf, manifestTextOf } from './testing/folder.ts';
 
 const sha256 = manifestOf().artifacts[0]?.sha256 ?? '';
@@ -78,4 +79,13 @@ test("an agent file needs its release's signature, or an explicit --sign-key", a
   await assert.rejects(proofFor(definition, { ...agent, sha256: '0'.repeat(64) }), {
     code: 'release.damaged',
   });
+});
+
+test('keys are read as PowerShell saves them', async (t) => {
+  const { at } = await project(t);
+  const read = async () => [await readPublicKey(at('release.pub')), await readSignKey(at('release.key'))];
+  const before = await read();
+  for (const file of ['release.pub', 'release.key'].map(at))
+    writeFileSync(file, `\ufeff${await files.readText(file)}`.replaceAll('\n', '\r\n'), 'utf16le');
+  assert.deepEqual(await read(), before);
 });

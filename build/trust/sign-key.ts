@@ -1,6 +1,7 @@
 /** The key that signs artifacts, as a file of its owner. */
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
+import { encodingOf } from '../../settings/text.ts';
 import { OperatorError } from '../errors.ts';
 import { fileSystemName, MODELESS_FIX } from '../file-systems.ts';
 import { COMMAND, files, places } from '../host.ts';
@@ -73,7 +74,7 @@ export async function readSignKey(file: string): Promise<SignKey> {
     });
   }
   await assertPrivate(file, 'the signing key', 'sign-key.mode');
-  const key = parseSignKey(await files.readText(file));
+  const key = parseSignKey(await keyText(file));
   if (typeof key !== 'string') return key;
   throw new OperatorError({
     code: 'sign-key.invalid',
@@ -85,11 +86,16 @@ export async function readSignKey(file: string): Promise<SignKey> {
 /** @param given a file, or the key itself (one line of base64), as `minisign -P` takes it */
 export async function readPublicKey(given: string): Promise<PublicKey> {
   const there = await files.exists(given);
-  const key = parsePublicKey(there ? await files.readText(given) : given);
+  const key = parsePublicKey(there ? await keyText(given) : given);
   if (typeof key !== 'string') return key;
   throw new OperatorError({
     code: 'sign-key.invalid',
     message: there ? `${given} cannot verify a signature: ${key}` : `public key ${given} not found`,
     fix: "pass the signer's .pub file, or the key as a base64 string",
   });
+}
+
+async function keyText(file: string): Promise<string> {
+  const bytes = await files.readBytes(file);
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
