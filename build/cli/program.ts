@@ -135,7 +135,7 @@ export function makeProgram(
     )
     .option(
       '--json',
-      'print the result or {"error": ...} as one JSON document on stdout; image prints one event per line',
+      'print the result or {"error": ...} as one JSON document on stdout; image and rollout print one event per line',
       false,
     )
     .helpOption('-h, --help', 'show help')
