@@ -109,7 +109,9 @@ test('a scheduled backup restores the same cluster on empty machines', {
     const [first, second] = fresh;
     await first.writeFile('/root/key', await vault.readText('/root/key'));
     await first.writeFile(FILE, Buffer.from(await sh(vault, `base64 ${FILE}`), 'base64'));
-    assert.match(await sh(first, RESTORE), /^restored .* on 3 nodes/);
+    const said = await sh(first, RESTORE);
+    assert.match(said, /^restored .* on 3 nodes/);
+    assert.doesNotMatch(said, /differ.*backup\.to/);
     await eventuallyHolds(
       'it is the same cluster',
       async () => assert.equal(await sh(second, FACTS), before),

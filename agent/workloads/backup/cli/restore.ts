@@ -1,4 +1,5 @@
 import * as path from 'node:path';
+import { isWithin } from '../../../base/config/values.ts';
 import { AgentError } from '../../../base/errors.ts';
 import { clock, files } from '../../../base/host.ts';
 import { count } from '../../../base/plural.ts';
@@ -16,6 +17,7 @@ import {
   type YesOptions,
 } from '../../../interface/cli/context.ts';
 import { obtainInfo } from '../../../interface/cli/info.ts';
+import { readConfig } from '../../../interface/operations/config.ts';
 import { readBackup } from '../file/archive.ts';
 import { decrypterFor, type KeyOptions } from '../file/keys.ts';
 import { PARTS } from '../manifest.ts';
@@ -112,7 +114,11 @@ async function awaitNodes(context: Context, { genesis, nodes }: Site, signal: Ab
 /** Local files belong to a machine, so they are compared, not overwritten. */
 async function compareSettings(context: Context, before: string): Promise<string[]> {
   const { settings } = await obtainInfo(context);
-  const differing = differences(JSON.parse(before), settings);
+  // This node may not have applied the restored settings of the cluster yet.
+  const restored = Object.keys((await call(context, readConfig).catch(withoutAnswer))?.values ?? {});
+  const differing = differences(JSON.parse(before), settings).filter(
+    (name) => !restored.some((it) => isWithin(name, it)),
+  );
   if (differing.length === 0) return [];
   const file = inBackupFolder(context.paths, PARTS.settings);
   await files.writeDurable(file, before, 0o600);
