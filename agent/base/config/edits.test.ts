@@ -54,3 +54,7 @@ test('settings of a newer agent survive an edit, until they are unset by name', 
   assert.deepEqual(edited(newer, { replace: {} }), { 'ceph.size': 3 });
   assert.deepEqual(edited(newer, { unset: ['ceph'] }), { 'log.level': 'trace' });
 });
+
+test("a file with a node's own settings points to the export of the cluster's", () => {
+  assert.throws(() => sharedValuesIn('f', Buffer.from('name: a')), { fix: /config show --cluster/ });
+});

@@ -61,10 +61,14 @@ export function sharedValuesIn(file: string, content: Uint8Array): Values {
   const { raw, problems, place } = readDocument(file, content);
   const values = valuesOf(raw);
   const others = Object.keys(values).filter((name) => !isShared(name));
-  refuse([
-    ...problems,
-    ...others.map((name) => ({ ...notSettable(name), source: file, ...place(name.split('.')) })),
-  ]);
+  const hint = others.length > 0 ? ', or start from node-agent config show --cluster' : '';
+  refuse(
+    [
+      ...problems,
+      ...others.map((name) => ({ ...notSettable(name), source: file, ...place(name.split('.')) })),
+    ],
+    hint,
+  );
   refuseLarge(values);
   return values;
 }
@@ -123,9 +127,9 @@ function notSettable(name: string): ConfigProblem {
   return { ...about, expectation: 'unknown setting', nearest };
 }
 
-function refuse(problems: readonly ConfigProblem[]): void {
+function refuse(problems: readonly ConfigProblem[], hint = ''): void {
   if (problems.length > 0)
-    throw configError(problems, 'correct or remove these settings; nothing was changed');
+    throw configError(problems, `correct or remove these settings${hint}; nothing was changed`);
 }
 
 function refuseLarge(values: Values): void {

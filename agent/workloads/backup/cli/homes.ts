@@ -35,7 +35,8 @@ export async function homesRun(context: Context, options: Options): Promise<void
   const run = async (restic: Restic): Promise<void> => {
     await needMounted(context);
     const failure = await restic.backUp(SHARED_HOMES);
-    await call(context, recordBackup, { job, place: repository, to: repository, failure });
+    const place = repository.startsWith('/') ? `${view.node}:${repository}` : repository;
+    await call(context, recordBackup, { job, place, to: repository, failure });
     // An incomplete snapshot replaces no complete one.
     if (failure !== undefined)
       throw refusal(failure, 'check that root can read them; the other files are saved');

@@ -74,7 +74,7 @@ export async function readSecret(file: string): Promise<string> {
   const bytes = await readHead(file, SECRET_BYTES);
   const { text, reason = 'it is larger than 64 KiB' } = readText(bytes);
   if (text === undefined || bytes.length > SECRET_BYTES)
-    throw usage(`cannot read ${file}: ${reason}`, 'check the name of the file');
+    throw usage(`cannot read ${file}: ${reason}`, 'check the name of the file, and save it as UTF-8');
   return text;
 }
 

@@ -156,6 +156,6 @@ function conditionOf({ addition, reason }: Refused): FoundCondition {
     state: 'misconfigured',
     summary: `ignoring a setting that SLURM rejects: ${wordsFor(addition)}`,
     evidence: reason,
-    endedBy: `correct workloads.${CONTROLLER} in the settings of this node`,
+    endedBy: `correct workloads.${CONTROLLER}; node-agent config show --origin says where it is set`,
   };
 }
