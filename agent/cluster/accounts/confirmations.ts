@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { expected } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
-import { callNode } from '../discovery/call-node.ts';
+import { callNode, nodesSeenIn } from '../discovery/call-node.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import { allCardsOf, ownCardOf } from '../discovery/own-card.ts';
 import type { View } from '../engine/controller.ts';
@@ -59,7 +59,7 @@ export function createConfirmations({ channel, get, here }: ConfirmationDeps): C
   /** Undefined when the node is silent. */
   const ask = async (node: string, asked: Question): Promise<Answer | undefined> => {
     if (node === ownCardOf({ get })?.id) return answerHere(asked);
-    const nodes = { cards: get('cards') ?? [], gossip: get('gossip') };
+    const nodes = nodesSeenIn({ get });
     const called = await callNode(channel, nodes, node, KIND, asked).catch((error: unknown) =>
       expected(error, 'node.silent'),
     );

@@ -1,6 +1,6 @@
 import { AgentError, isExpected } from '../../base/errors.ts';
 import type { View } from '../engine/controller.ts';
-import { callNode } from './call-node.ts';
+import { callNode, nodesSeenIn } from './call-node.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import { ownCardOf } from './own-card.ts';
 
@@ -11,7 +11,7 @@ export async function callCore(
   kind: string,
   body: unknown,
 ): Promise<unknown> {
-  const nodes = { cards: get('cards') ?? [], gossip: get('gossip') };
+  const nodes = nodesSeenIn({ get });
   const { voters = [], lastVoters = [] } = get('consensus') ?? {};
   const isAlive = (id: string) => nodes.gossip?.members.some((it) => it.id === id && it.status === 'alive');
   let evidence: string | undefined;

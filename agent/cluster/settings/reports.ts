@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { expected } from '../../base/errors.ts';
 import { printable } from '../../base/terminal/table.ts';
-import { callNode } from '../discovery/call-node.ts';
+import { callNode, nodesSeenIn } from '../discovery/call-node.ts';
 import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { View } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
@@ -35,7 +35,7 @@ export function exchangeReports(
 ): AskReports {
   channel.handle(KIND, own);
   return async (nodes) => {
-    const seen = { cards: get('cards') ?? [], gossip: get('gossip') };
+    const seen = nodesSeenIn({ get });
     const reports = new Map<string, Report>();
     await Promise.all(
       nodes.map(async (id) => {

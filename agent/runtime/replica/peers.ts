@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { stepOf, USUAL } from '../../base/config/steps.ts';
 import { AgentError } from '../../base/errors.ts';
 import { roleName } from '../../base/records/records.ts';
-import { targetOf } from '../../cluster/discovery/call-node.ts';
+import { nodesSeenIn, targetOf } from '../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
@@ -50,7 +50,7 @@ export async function connectTo(
 ): Promise<Link> {
   const silent = (why: string) =>
     new AgentError({ code: 'replica.silent', exit: 'notRunning', message: `it does not answer: ${why}` });
-  const target = targetOf({ cards: get('cards') ?? [], gossip: get('gossip') }, id);
+  const target = targetOf(nodesSeenIn({ get }), id);
   const called = await channel.open(target, KIND, { role, epoch }, { streamBytes: MOST_MESSAGE_BYTES });
   if (called.peer === undefined || called.stream === undefined) {
     throw silent(called.failed ?? called.refused?.reason ?? 'it keeps no connection');

@@ -5,6 +5,7 @@ import { AgentError, expected } from '../../base/errors.ts';
 import { appendLog, fileStream, files } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';
 import { roleName } from '../../base/records/records.ts';
+import { nodesSeenIn } from '../../cluster/discovery/call-node.ts';
 import { receiveFile, sendFile } from '../../cluster/discovery/file-transfer.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import { mayHoldSecrets } from '../../runtime/contract/placement.ts';
@@ -95,7 +96,7 @@ function fetchPacks(
   role: string,
   file: string,
 ): Promise<number> {
-  const nodes = { cards: get('cards') ?? [], gossip: get('gossip') };
+  const nodes = nodesSeenIn({ get });
   const request = { ...TRANSFER, body: { role }, signal: AbortSignal.timeout(TRANSFER_MS) };
   return receiveFile(channel, nodes, id, request, (_, pieces) => fileStream.writeStreamDurable(file, pieces));
 }

@@ -1,7 +1,7 @@
 /** Questions to the nodes of an upgrade. They go by the peer channel: workers cannot write their progress to etcd. */
 import type * as z from 'zod';
 import { expected } from '../../base/errors.ts';
-import { callNode } from '../../cluster/discovery/call-node.ts';
+import { callNode, nodesSeenIn } from '../../cluster/discovery/call-node.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import type { Member } from '../../runtime/contract/operation.ts';
 import type { ServiceContext } from '../../runtime/contract/service.ts';
@@ -24,7 +24,7 @@ export function defineQuestion<T>(
   channel.handle(kind, ({ id }) => answer(id));
   return async (id) => {
     if (id === ownCardOf({ get })?.id) return answer(id);
-    const called = callNode(channel, { cards: get('cards') ?? [], gossip: get('gossip') }, id, kind, {});
+    const called = callNode(channel, nodesSeenIn({ get }), id, kind, {});
     return schema.safeParse(await called.catch((error) => expected(error, 'node.silent'))).data;
   };
 }

@@ -2,6 +2,7 @@ import * as path from 'node:path';
 import { AgentError } from '../../../base/errors.ts';
 import { files } from '../../../base/host.ts';
 import type { Paths } from '../../../base/paths.ts';
+import { nodesSeenIn } from '../../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
 import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { Controller, FoundCondition, View } from '../../../cluster/engine/controller.ts';
@@ -29,7 +30,7 @@ export function followImages(
     archive: Archive & { readonly name: string },
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const nodes = { cards: view.get('cards') ?? [], gossip: view.get('gossip') };
+    const nodes = nodesSeenIn(view);
     const me = ownCardOf(view)?.id;
     const others = (nodes.gossip?.members ?? []).filter(({ id, status }) => status === 'alive' && id !== me);
     let reason = 'no reachable node has the archive';

@@ -2,6 +2,7 @@ import * as path from 'node:path';
 import * as z from 'zod';
 import { AgentError } from '../../../base/errors.ts';
 import { fileStream, files } from '../../../base/host.ts';
+import { nodesSeenIn } from '../../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
 import { receiveFile, sendFile } from '../../../cluster/discovery/file-transfer.ts';
 import type { View } from '../../../cluster/engine/controller.ts';
@@ -63,7 +64,7 @@ export async function fetchSnapshot(
   { server, file, signal }: { readonly server: string; readonly file: string; readonly signal: AbortSignal },
   tell: (tokens: Tokens) => Promise<void>,
 ): Promise<{ readonly bytes: number }> {
-  const nodes = { cards: get('cards') ?? [], gossip: get('gossip') };
+  const nodes = nodesSeenIn({ get });
   const request = { kind: KIND, body: {}, pieceMs: PIECE_MS, mostBytes: MOST_BYTES, signal };
   return receiveFile(channel, nodes, server, request, async (answer, pieces) => {
     await tell(tokensSchema.parse(answer));

@@ -1,7 +1,7 @@
 import { AgentError } from '../../../base/errors.ts';
 import { children } from '../../../base/host.ts';
 import type { Paths } from '../../../base/paths.ts';
-import { callNode } from '../../../cluster/discovery/call-node.ts';
+import { callNode, nodesSeenIn } from '../../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../../cluster/discovery/channel/channel.ts';
 import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { View } from '../../../cluster/engine/controller.ts';
@@ -53,7 +53,7 @@ export function createControllerClient({ paths, channel, get }: ClientDeps): Ask
     await until(hasStarted, STARTED_MS, new AbortController().signal);
     const holder = holderNow();
     if (holder === undefined) throw noController();
-    const nodes = { cards: get('cards') ?? [], gossip: get('gossip') };
+    const nodes = nodesSeenIn({ get });
     const answer = isHeldHere()
       ? await here(request)
       : answerSchema.parse(await callNode(channel, nodes, holder, KIND, request));
