@@ -8,6 +8,7 @@ import { clock, run } from '../build/host.ts';
 import type * as Forming from '../test/cluster/forming.ts';
 import type * as Rig from '../test/cluster/namespaces/cluster.ts';
 import { ROOT } from '../test/images.ts';
+import { sourcesOf } from './earlier.ts';
 import { median, table, verdict } from './figures.ts';
 import { idleUsage, medianOf } from './node-usage.ts';
 
@@ -22,10 +23,7 @@ const VERSION_RUNS = 100;
 await using made = new AsyncDisposableStack();
 // Each host has a /tmp of its own.
 const folder = made.use(mkdtempDisposableSync('/var/tmp/cos-idle-')).path;
-const clone = path.join(folder, 'clone');
-await run(['git', 'clone', '--quiet', ROOT, clone]);
-await run(['git', 'checkout', '--quiet', commit], { cwd: clone });
-await run(['ln', '-s', path.join(ROOT, 'node_modules'), clone]);
+const clone = await sourcesOf(commit, made);
 const [old, fresh] = [await clusterOf(clone, 'old'), await clusterOf(ROOT, 'new')];
 await clock.pause(CALM_MS);
 const usages = await Promise.all([idleUsage(old, IDLE_MS), idleUsage(fresh, IDLE_MS)]);
