@@ -15,7 +15,7 @@ import { beaconController } from './beacon-controller.ts';
 import { renewMac } from './card.ts';
 import { createCards } from './cards.ts';
 import { createPeerChannel, type PeerChannel } from './channel/channel.ts';
-import type { ChannelSelf } from './channel/types.ts';
+import type { ChannelSelf, Transport } from './channel/types.ts';
 import { createRumours } from './clone-reports.ts';
 import { type Clones, createClones } from './clones.ts';
 import { createKeyring, type DiscoveryKey } from './cluster-keys.ts';
@@ -25,6 +25,7 @@ import { createLiveness } from './liveness.ts';
 import { ownCardController } from './own-card.ts';
 import { createOwnPast, type OwnPast } from './own-past.ts';
 import { createRefusals, type Refusals } from './refusals.ts';
+import type { readVersions } from './versions.ts';
 
 interface DiscoveryDeps {
   readonly paths: Paths;
@@ -45,6 +46,9 @@ interface DiscoveryDeps {
   readonly silent?: () => boolean;
   /** How long to wait for an answer before the card on this disk is believed to be the newest. */
   readonly graceMs?: () => number;
+  /** In place of the machine's, where many nodes share a process. */
+  readonly transport?: Transport;
+  readonly versions?: typeof readVersions;
 }
 
 export interface Discovery {
@@ -106,6 +110,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     toldDuplicate: (address, by) => rumours.heard(address, by),
     admit: (peer) => cards.admit(peer),
     isKnown: (address) => last.known.has(address),
+    transport: deps.transport,
   });
   const rumours = createRumours({
     now,
@@ -128,6 +133,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const ownCard = ownCardController({
     stateFolder: paths.state,
     configFolder: path.dirname(paths.config),
+    versions: deps.versions,
     hostKeyFile: paths.hostKey,
     log,
     now,

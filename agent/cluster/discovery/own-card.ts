@@ -36,6 +36,7 @@ export function allCardsOf(view: Pick<View, 'get'>): readonly Card[] {
 interface OwnCardDeps {
   readonly stateFolder: string;
   readonly configFolder: string;
+  readonly versions?: typeof readVersions | undefined;
   /** Of sshd, the public half. */
   readonly hostKeyFile: string;
   readonly log: Log;
@@ -97,7 +98,7 @@ export function ownCardController(deps: OwnCardDeps): Controller {
         (each) => each === 'missing' || each === 'unknown',
       );
       if (versions === undefined || (incomplete && deps.now() - askedMs >= ASK_AGAIN_MS)) {
-        versions = await readVersions(deps.configFolder);
+        versions = await (deps.versions ?? readVersions)(deps.configFolder);
         askedMs = deps.now();
       }
       if (!lastKnown) {

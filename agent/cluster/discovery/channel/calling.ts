@@ -16,7 +16,7 @@ export async function callPeer(
   body: unknown,
   options: CallOptions & { readonly timeoutMs: number; readonly exchange?: typeof peerTls.call },
 ): Promise<Called> {
-  const { exchange = peerTls.call } = options;
+  const { exchange = (deps.transport ?? peerTls).call } = options;
   const self = deps.self();
   if (self === undefined) return { failed: 'this node has no identity yet' };
   const asMember = options.token === undefined && !options.replaced;

@@ -43,6 +43,7 @@ const PLACES = { connections: 64, connectionsOfOneAddress: 24 };
 export function createPeerChannel(deps: ChannelDeps): PeerChannel {
   const handlers = new Map<string, Handler>();
   const timeoutMs = deps.timeoutMs ?? TIMEOUT_MS;
+  const { transport = peerTls } = deps;
   let server: PskServer | undefined;
   let wanted: string | undefined;
   const stop = async () => {
@@ -64,7 +65,7 @@ export function createPeerChannel(deps: ChannelDeps): PeerChannel {
         ...options,
         timeoutMs: options.timeoutMs ?? timeoutMs,
         exchange: async (call) => {
-          const got = await peerTls.open({ ...call, streamBytes });
+          const got = await transport.open({ ...call, streamBytes });
           stream = got.stream;
           return got;
         },
@@ -78,7 +79,7 @@ export function createPeerChannel(deps: ChannelDeps): PeerChannel {
       if (server !== undefined && wanted === `${host} ${port}`) return { port: server.port };
       await stop();
       try {
-        server = await peerTls.serve({
+        server = await transport.serve({
           port,
           ...(host === undefined ? {} : { host }),
           keyOf: (identity, address) => keyOf(deps, identity, address),

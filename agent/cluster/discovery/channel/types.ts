@@ -1,4 +1,5 @@
 import type { PskRequest } from '../../../base/host/peer-tls.ts';
+import type { peerTls } from '../../../base/host.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Card } from '../../../base/records/card.ts';
 import type { SignedCard } from '../../../base/records/signed-card.ts';
@@ -62,6 +63,8 @@ export interface ChannelSelf {
   readonly range: string;
 }
 
+export type Transport = Pick<typeof peerTls, 'serve' | 'call' | 'open'>;
+
 export interface ChannelDeps {
   readonly log: Log;
   readonly refusals: Refusals;
@@ -76,6 +79,8 @@ export interface ChannelDeps {
   /** Whether the card of a member names this address: places are kept for those. */
   readonly isKnown?: ((address: string) => boolean) | undefined;
   readonly timeoutMs?: number;
+  /** In place of TLS, where many nodes share a process. */
+  readonly transport?: Transport | undefined;
 }
 
 export interface CallOptions {
