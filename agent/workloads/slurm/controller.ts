@@ -32,6 +32,9 @@ export const CONTROLLER_PROGRAM = '/usr/sbin/slurmctld';
 const NUMBERS_AHEAD = 10_000;
 const MUNGE_SOCKET = '/run/munge/munge.socket.2';
 const MUNGE_MS = 30_000;
+const START_MS = 60_000;
+/** Between two looks at something that users wait for. */
+const SOON_MS = 20;
 
 /** From one look at SLURM to the next, in ms. */
 const [SOONEST_MS, LATEST_MS] = [10_000, 30_000];
@@ -135,6 +138,7 @@ export function createSlurmController(): Role {
     ],
     async tend(context, signal) {
       pause.begin(signal);
+      await untilListening(context, signal);
       if (crash !== undefined) {
         unasked = await recover({ context, crash, strays, submitUnlaunched }, signal);
         await configuration.write(context, { closed: homes.isClosed(), firstJob: nextJob });
@@ -154,7 +158,7 @@ export function createSlurmController(): Role {
     conditions: configuration.conditions,
     health: async ({ address = '' }) =>
       steps.fault() ?? (pause.isOn() || answers('slurmctld', address, PORTS.controller)),
-    startMs: 60_000,
+    startMs: START_MS,
     stopMs: 10_000,
   };
 }
@@ -173,10 +177,16 @@ async function followRegistry(
   }
 }
 
+/** A command of SLURM that finds the port closed sleeps for a second, and nodes wait for the first report. */
+async function untilListening({ address = '' }: RoleContext, signal: AbortSignal): Promise<void> {
+  const listens = async () => (await answers('slurmctld', address, PORTS.controller)) === true;
+  await until(listens, START_MS, signal, SOON_MS);
+}
+
 /** Without it slurmctld ends at once, and a machine that has just started may still be starting munged. */
 async function untilMungeAnswers(signal: AbortSignal): Promise<void> {
   const isThere = async () => (await files.look(MUNGE_SOCKET)) !== undefined;
-  if ((await until(isThere, MUNGE_MS, signal)) || signal.aborted) return;
+  if ((await until(isThere, MUNGE_MS, signal, SOON_MS)) || signal.aborted) return;
   throw new AgentError({
     code: 'slurm.no-munge',
     exit: 'internal',

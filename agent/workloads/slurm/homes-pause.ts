@@ -2,7 +2,7 @@ import { expected } from '../../base/errors.ts';
 import type { RoleContext } from '../../runtime/contract/workload.ts';
 import { awaitsHomes } from '../backup/progress.ts';
 import { configFile, slurm } from './programs.ts';
-import { openPartitions } from './recovery/recover.ts';
+import { openPartitions } from './recovery/opening.ts';
 import type { Configuration } from './settings/configuration.ts';
 
 interface HomesPause {

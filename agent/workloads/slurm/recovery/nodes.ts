@@ -1,10 +1,11 @@
 import { clock } from '../../../base/host.ts';
+import { until } from '../../../runtime/contract/poll.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { COMPLETED_HERE, JOBS_HERE, jobsHere } from '../jobs-here.ts';
 
 const TRIES = 3;
 /** For an agent that is starting again, and refuses at once: that of the former controller often is. */
-const [PATIENCE_MS, AGAIN_MS] = [15_000, 500];
+const [PATIENCE_MS, AGAIN_MS] = [15_000, 200];
 
 /** Numbers of batch jobs, as the nodes know them. */
 export interface OnNodes {
@@ -13,7 +14,7 @@ export interface OnNodes {
 }
 
 /** Ids, as gossip has them; this node is one of them. */
-function aliveNodes(view: RoleContext['view']): readonly string[] {
+export function aliveNodes(view: RoleContext['view']): readonly string[] {
   const members = view.get('gossip')?.members ?? [];
   return members.filter(({ status }) => status === 'alive').map(({ id }) => id);
 }
@@ -37,12 +38,21 @@ export async function askPatiently(
 ): Promise<unknown> {
   const endMs = clock.monotonicMs() + (recovery === undefined ? 0 : PATIENCE_MS);
   for (let tries = 1; aliveNodes(view).includes(id); tries += 1) {
-    const [answer] = await ask(kind, [id], body);
+    const answer = await whileAlive(view, id, ask(kind, [id], body));
     if (answer !== undefined || (tries >= TRIES && clock.monotonicMs() >= endMs)) return answer;
     if (recovery !== undefined) await clock.pause(AGAIN_MS, recovery);
     recovery?.throwIfAborted();
   }
   return undefined;
+}
+
+/** A machine without power refuses nothing: gossip finds it dead long before the question times out. */
+async function whileAlive(view: RoleContext['view'], id: string, asked: Promise<readonly unknown[]>) {
+  const answered = new AbortController();
+  const isDead = async () => !aliveNodes(view).includes(id);
+  const dead = until(isDead, Number.POSITIVE_INFINITY, answered.signal, AGAIN_MS).then(() => []);
+  const [answer] = await Promise.race([asked, dead]).finally(() => answered.abort());
+  return answer;
 }
 
 /**

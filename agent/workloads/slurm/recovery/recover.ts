@@ -7,6 +7,7 @@ import type { Ask } from '../departed.ts';
 import { configFile, slurm, stateFolder as stateFolderOf } from '../programs.ts';
 import type { Ended } from './ended.ts';
 import { askForAllJobs } from './nodes.ts';
+import { awaitReports, openPartitions } from './opening.ts';
 import type { Strays } from './orphan-jobs.ts';
 import {
   dealtWith,
@@ -24,11 +25,6 @@ import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts
 import { fetchLeft, type Unasked } from './uncommitted-jobs.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
 import { requeueUnsent } from './unsent.ts';
-
-/** The time for the nodes to report their jobs; one that is off does not delay the others any longer. */
-const NODES_MS = 30_000;
-/** Their reports have been processed by then. */
-const SETTLE_MS = 3_000;
 
 interface Recovery {
   readonly context: RoleContext;
@@ -110,34 +106,12 @@ export async function recover(
     strays.add({ job: script.job, done, again: () => submit(script).then(done) });
   }
   await forgetScripts(stateFolder, [...open]);
-  await until(
-    async () => allTold((await ask('sinfo', '--noheader', '--Node', '--format=%T')) ?? '*'),
-    NODES_MS,
-    signal,
-  );
-  await clock.pause(SETTLE_MS, signal);
+  await awaitReports(context.view, ask, signal);
   // If it fails here, the next look does it.
   await submitUnlaunched(context, signal).catch((error) => expected(error, 'program.'));
   if (awaitsHomes(context.view.get('registry'))) return unasked;
   if (!(await until(() => openPartitions(ask), ANSWER_MS, signal))) throw noAnswer();
   return unasked;
-}
-
-/** A mark behind the state of a node means that it does not answer; see sinfo(1). */
-function allTold(states: string): boolean {
-  return states
-    .split('\n')
-    .filter(Boolean)
-    .every((state) => !/\*$|^unknown/i.test(state));
-}
-
-/** @returns whether slurmctld has answered each time */
-export async function openPartitions(ask: Ask): Promise<boolean> {
-  const shown = await ask('sinfo', '--noheader', '--format=%R');
-  for (const name of new Set(shown?.split('\n').filter(Boolean))) {
-    if ((await ask('scontrol', 'update', `partitionname=${name}`, 'state=UP')) === undefined) return false;
-  }
-  return shown !== undefined;
 }
 
 /** The queue would run it again, or keep its processors for a job that is gone. Those that waited for it go on. */
