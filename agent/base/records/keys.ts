@@ -39,6 +39,8 @@ export const KEYS = {
   carried: (id: string) => `${PREFIX}carried/${id}`,
   /** What an operator changed of a node's labels. */
   labels: (id: string) => `${PREFIX}labels/${id}`,
+  /** Written by the agent beside the Raft leader when it begins to lead, and with each change of etcd's members. */
+  membersChanged: `${PREFIX}members/changed`,
   leaving: (id: string) => `${PREFIX}leaving/${id}`,
   /** Bound to a lease: whether a transaction of an operator's command was applied. */
   receipt: (id: string) => `${PREFIX}receipts/${id}`,

@@ -19,7 +19,7 @@ import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import type { KnownCard } from '../engine/resources.ts';
 import type { Events } from '../events/recorder.ts';
-import { isPresent } from '../genesis/observation.ts';
+import { presenceAt } from '../genesis/observation.ts';
 import type { KeyHolder } from './held-keys.ts';
 import { type LastVoters, majorityOf } from './last-voters.ts';
 import { believed, catchUp, type Given, keyToAskWith, readGiven } from './rekey.ts';
@@ -149,7 +149,7 @@ function nameIn(cards: readonly KnownCard[]): (id: string) => string {
 /** Nodes that have just proven their mesh key or private key, not those known only by a beacon or Serf. */
 function presentIn(view: View, nowMs: number): Set<string> {
   const cards = view.get('cards') ?? [];
-  const here = cards.filter((known) => isPresent(known, nowMs, view.get('gossip'), view.get('mesh')));
+  const here = cards.filter(presenceAt(nowMs, view.get('gossip'), view.get('mesh')));
   return new Set(here.map(({ card }) => card.id));
 }
 

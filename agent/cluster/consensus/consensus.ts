@@ -6,7 +6,7 @@ import type { FoundingKind } from '../genesis/founding.ts';
 import { inputsFrom } from './inputs.ts';
 import { leaveCluster } from './leave.ts';
 import { trustDisk } from './old-data.ts';
-import { SOON_MS } from './outcome.ts';
+import { newsIn, SOON_MS } from './pace.ts';
 import {
   type AfterRecovery,
   forceNewCluster,
@@ -83,8 +83,9 @@ export function createConsensus(deps: LifeDeps & { readonly isWaiting?: () => bo
   return {
     controller: {
       name: 'consensus',
-      inputs: ['facts', 'clusterKey', 'cards', 'gossip', 'mesh', 'registry', 'timers'],
+      inputs: ['facts', 'clusterKey', 'cards', 'ownCard', 'gossip', 'mesh', 'registry', 'timers'],
       urgent: ['clusterKey'],
+      urgentIn: newsIn,
       outputs: ['consensus'],
       timeoutMs: 180_000,
       async reconcile(view) {

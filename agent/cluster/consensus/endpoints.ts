@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { RELAY_PORT } from '../../base/config/ports.ts';
+import type { Card } from '../../base/records/card.ts';
 import { clientUrlOf, peerUrlOf } from '../etcd/config.ts';
 import type { EtcdMember } from '../etcd/types.ts';
 import type { MemberInputs } from './member-inputs.ts';
@@ -8,7 +9,7 @@ import { endpointsOf } from './member-status.ts';
 export const ASKED_AT_ONCE = 8;
 
 /**
- * Which nodes to ask in this pass: known voters, then nodes that carry our genesis, present ones first. Few of many
+ * Which nodes to ask in this pass: known voters or the founder, then nodes that carry our genesis, present ones first. Few of many
  * nodes vote, so each unsuccessful pass continues where the last one ended. Pure.
  *
  * @param looksInVain 0 while a majority answers
@@ -19,20 +20,23 @@ export function otherEndpoints(
   uuid: string | undefined,
   looksInVain: number,
 ): string[] {
-  const carriers = cards
-    .filter(({ card }) => card.id !== self && card.genesis?.uuid === uuid && uuid !== undefined)
-    .sort((a, b) => Number(present.includes(b.card.id)) - Number(present.includes(a.card.id)))
-    .map(({ card }) => {
-      const address = mesh?.peers.find(({ id }) => id === card.id)?.address ?? card.meshAddress;
-      return clientUrlOf(address, card.ports.etcd);
-    });
   const voters = endpointsOf(members.filter(({ name }) => name !== self));
   if (looksInVain === 0 && voters.length > 0) return voters.slice(0, ASKED_AT_ONCE);
-  const strangers = carriers.filter((url) => !voters.includes(url));
-  const room = Math.max(1, ASKED_AT_ONCE - voters.length);
+  const [isHere, addressOf] = [new Set(present), addressesIn(mesh)];
+  const carriers = cards
+    .filter(({ card }) => card.id !== self && card.genesis?.uuid === uuid && uuid !== undefined)
+    .sort((a, b) => Number(isHere.has(b.card.id)) - Number(isHere.has(a.card.id)))
+    .map(({ card }) => ({ url: clientUrlOf(addressOf(card), card.ports.etcd), card }));
+  // It is the only member of a new cluster.
+  const founder = carriers.filter(({ card }) => card.genesis?.founder === card.id && isHere.has(card.id));
+  const known = voters.length > 0 ? voters.slice(0, ASKED_AT_ONCE - 1) : founder.map(({ url }) => url);
+  const strangers = carriers
+    .map(({ url }) => url)
+    .filter((url) => !voters.includes(url) && !known.includes(url));
+  const room = ASKED_AT_ONCE - known.length;
   const from = strangers.length > room ? (looksInVain * room) % strangers.length : 0;
   const turned = [...strangers.slice(from), ...strangers.slice(0, from)];
-  return [...voters.slice(0, ASKED_AT_ONCE - 1), ...turned.slice(0, room)];
+  return [...known, ...turned.slice(0, room)];
 }
 
 /** Ids of the other nodes of our cluster that are here. Pure. */
@@ -40,8 +44,9 @@ export function carriersHere(
   { cards, present }: Pick<MemberInputs, 'cards' | 'present'>,
   uuid: string | undefined,
 ): string[] {
+  const isHere = new Set(present);
   return cards
-    .filter(({ card }) => card.genesis?.uuid === uuid && present.includes(card.id))
+    .filter(({ card }) => card.genesis?.uuid === uuid && isHere.has(card.id))
     .map(({ card }) => card.id);
 }
 
@@ -50,10 +55,14 @@ export function idBehind(
   { cards, mesh }: Pick<MemberInputs, 'cards' | 'mesh'>,
   url: string,
 ): string | undefined {
-  return cards.find(({ card }) => {
-    const address = mesh?.peers.find(({ id }) => id === card.id)?.address ?? card.meshAddress;
-    return peerUrlOf(address, card.ports.raft) === url;
-  })?.card.id;
+  const addressOf = addressesIn(mesh);
+  return cards.find(({ card }) => peerUrlOf(addressOf(card), card.ports.raft) === url)?.card.id;
+}
+
+/** The mesh knows better than a card which address a node has. Pure. */
+export function addressesIn(mesh: MemberInputs['mesh']): (card: Card) => string {
+  const addresses = new Map(mesh?.peers.map(({ id, address }) => [id, address]));
+  return ({ id, meshAddress }) => addresses.get(id) ?? meshAddress;
 }
 
 /** The endpoints as this node reaches them. Each worker begins at another relay, so that the voters share the load. Pure. */

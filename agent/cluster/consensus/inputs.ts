@@ -11,7 +11,11 @@ import type { MemberInputs } from './member-inputs.ts';
 
 /** What consensus reads of the other resources. */
 export type Inputs = Omit<MemberInputs, 'nowMs' | 'present'> &
-  Pick<ObservationInputs, 'contacts' | 'addresses'> & { readonly identity: Identity };
+  Pick<ObservationInputs, 'contacts' | 'addresses'> & {
+    readonly identity: Identity;
+    /** UUID of the genesis on the card that this node shows. */
+    readonly shown?: string | undefined;
+  };
 
 /** Undefined while the node has no identity, no key or no settings. Pure. */
 export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
@@ -19,6 +23,7 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
   const key = view.get('clusterKey');
   if (self === undefined || key === undefined) return undefined;
   const { identity, settings } = self;
+  const card = ownCardOf(view);
   return {
     identity,
     self: identity.id,
@@ -32,7 +37,8 @@ export function inputsFrom(view: View, leaving: boolean): Inputs | undefined {
     gossip: view.get('gossip'),
     cards: view.get('cards') ?? [],
     contacts: view.get('contacts') ?? [],
-    addresses: ownCardOf(view)?.addresses ?? [],
+    addresses: card?.addresses ?? [],
+    shown: card?.genesis?.uuid,
     leaving,
   };
 }

@@ -1,5 +1,6 @@
 import { expected } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { KEYS } from '../../base/records/keys.ts';
 import { type EtcdClient, EtcdError, type EtcdMember, type EtcdStatus } from '../etcd/types.ts';
 import type { Durable } from '../genesis/durable.ts';
 import { readWishes, wishKey } from './keys.ts';
@@ -21,6 +22,8 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
   const database = createDatabaseCare(client, log);
   let memory: LeaderMemory = { ...NOTHING_MEASURED, failedMs: new Map() };
   let lastRefusal = '';
+  /** The members as the other agents were last told to look at them. */
+  let told: string | undefined;
 
   async function act(step: MembershipStep, facts: MembershipFacts, local: string): Promise<void> {
     const say = (event: string, member: EtcdMember, why?: string) =>
@@ -44,6 +47,14 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
       memory = { ...memory, lastChangeMs: facts.nowMs };
   }
 
+  /** etcd has no watch for its members. A full database takes no write, and its care must go on. */
+  async function tell(members: readonly EtcdMember[]): Promise<void> {
+    const now = members.map(({ id, learner }) => `${id} ${learner}`).join();
+    if (now === told) return;
+    told = now;
+    await client.put(KEYS.membersChanged, '').catch((error) => expected(error, 'etcd.'));
+  }
+
   /** Refused: the state has changed, or the cluster has not settled. The next pass looks again. */
   function refused(error: unknown): MembershipStep {
     if (!(error instanceof EtcdError)) throw error;
@@ -55,6 +66,7 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
 
   const rest = () => {
     memory = { ...memory, ...NOTHING_MEASURED };
+    told = undefined;
   };
 
   return {
@@ -66,6 +78,7 @@ export function createLeaderDuties(client: EtcdClient, log: Log): LeaderDuties {
         return undefined;
       }
       const { members, status, nowMs } = leader;
+      await tell(members);
       const [statuses, wishes] = await Promise.all([statusesOf(client, members), readWishes(client)]);
       for (const id of wishes.lost) {
         if (!members.some(({ name }) => name === id)) await client.delete(wishKey('lost', id));

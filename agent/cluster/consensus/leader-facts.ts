@@ -2,6 +2,7 @@ import type { Gossip, KnownCard, Mesh } from '../engine/resources.ts';
 import { peerUrlOf } from '../etcd/config.ts';
 import type { EtcdMember, EtcdStatus } from '../etcd/types.ts';
 import type { Durable } from '../genesis/durable.ts';
+import { addressesIn } from './endpoints.ts';
 import type { Wish } from './keys.ts';
 import type { ClusterLook } from './member-status.ts';
 import { peerUrlHere, type ReadyInputs } from './member-step.ts';
@@ -108,9 +109,10 @@ function healthOf(
 
 /** Cards of the other nodes of our cluster, but for those that left, with what gossip says. */
 function othersOf({ cards, gossip, self, uuid }: LeaderInputs) {
+  const members = new Map(gossip.members.map((member) => [member.id, member]));
   return cards
     .filter(({ card }) => card.id !== self && card.genesis?.uuid === uuid)
-    .map(({ card }) => ({ card, member: gossip.members.find(({ id }) => id === card.id) }))
+    .map(({ card }) => ({ card, member: members.get(card.id) }))
     .filter(({ member }) => member?.status !== 'left')
     .map(({ card, member }) => ({ card, alive: member?.status === 'alive', sinceMs: member?.sinceMs }));
 }
@@ -130,11 +132,11 @@ function nodesOf(inputs: LeaderInputs, failedMs: ReadonlyMap<string, number>): N
     flapped: false,
     version: status.version,
   };
+  const addressOf = addressesIn(mesh);
   const others = othersOf(inputs).map(({ card, alive, sinceMs = Number.NEGATIVE_INFINITY }) => {
-    const address = mesh.peers.find(({ id }) => id === card.id)?.address ?? card.meshAddress;
     return {
       id: card.id,
-      peerUrl: peerUrlOf(address, card.ports.raft),
+      peerUrl: peerUrlOf(addressOf(card), card.ports.raft),
       alive,
       sinceMs,
       // Every node is new at first: only one that was alive before can have failed.

@@ -88,8 +88,16 @@ export function planMembership(facts: MembershipFacts): MembershipStep {
     departure(facts) ??
     (learner && !isCopy(facts, learner) ? { kind: 'wait', for: 'the learner to catch up' } : undefined) ??
     (learner ? undefined : (replacement(facts) ?? relief(facts) ?? growth(facts))) ??
-    shrinkage(facts) ?? { kind: 'calm' }
+    shrinkage(facts) ??
+    arrival(facts) ?? { kind: 'calm' }
   );
+}
+
+/** A node that has just come may be needed as soon as it is steady. */
+function arrival({ nodes, members, nowMs }: MembershipFacts): MembershipStep | undefined {
+  const isNew = nodes.some(({ alive, sinceMs }) => alive && nowMs - sinceMs < STEADY_MS);
+  const isShort = members.length < Math.max(2, targetVoters(nodes.length));
+  return isNew && isShort ? { kind: 'wait', for: 'a new node to be steady' } : undefined;
 }
 
 /** The node behind a member: by name, or by address before it has started. Pure. */

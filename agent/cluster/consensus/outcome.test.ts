@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { settingsSchema } from '../../base/config/settings.ts';
-import { observationOf } from '../genesis/testing/observation.ts';
-import type { Inputs } from './inputs.ts';
 import type { MemberView } from './member.ts';
-import { outcomeOf } from './outcome.ts';
+import { isCalm } from './outcome.ts';
 
 const member: MemberView = {
   unit: { state: 'running', lastLines: [] },
@@ -14,16 +11,13 @@ const member: MemberView = {
   alarms: [],
 };
 const facts = {
-  inputs: { self: 'a', cards: [], settings: settingsSchema.parse({}) } as unknown as Inputs,
   durable: { confirmed: true, genesis: { uuid: 'u', founder: 'a', signature: '' } },
-  observation: observationOf('a'),
-  founding: { step: { kind: 'none' }, twoClusters: { kind: 'none' }, differing: [] },
-  ...{ member, applied: true, tls: undefined, snapshot: { keeps: false } },
+  member,
+  applied: true,
 } as const;
 
-test('a settled node queries the voters every four seconds, and one with work to do at once', () => {
-  const { againMs, restMs } = outcomeOf(facts);
-  assert.deepEqual([againMs, restMs], [4_000, 4_000]);
+test('a node is calm only when it has its place and the members are as they should be', () => {
+  assert.equal(isCalm(facts), true);
   const busy = [
     { ...facts, applied: false },
     { ...facts, durable: { ...facts.durable, confirmed: false } },
@@ -31,5 +25,5 @@ test('a settled node queries the voters every four seconds, and one with work to
     { ...facts, member: { ...member, look: { ...member.look, members: undefined } } },
     { ...facts, member: { ...member, membership: { kind: 'wait', for: 'the learner' } as const } },
   ];
-  for (const one of busy) assert.deepEqual([outcomeOf(one).againMs, outcomeOf(one).restMs], [500, 0]);
+  for (const one of busy) assert.equal(isCalm(one), false);
 });

@@ -9,10 +9,8 @@ import { idBehind, reachable } from './endpoints.ts';
 import type { Inputs } from './inputs.ts';
 import type { MemberView } from './member.ts';
 import { endpointsOf } from './member-status.ts';
+import { CALM_MS, SOON_MS } from './pace.ts';
 import type { SnapshotState } from './snapshot-keeper.ts';
-
-const CALM_MS = 4_000;
-export const SOON_MS = 500;
 
 /** What the other controllers learn before there is a cluster. */
 const NO_CLUSTER: Consensus = {
@@ -67,12 +65,11 @@ interface PassFacts {
   readonly snapshot: SnapshotState;
 }
 
-/** What the other controllers and the operator learn, and when to look again. Pure. */
+/** What the other controllers and the operator learn. Pure. */
 export function outcomeOf(facts: PassFacts) {
   const { inputs, durable, observation, founding, member, tls, snapshot } = facts;
   const { members, remembered } = member.look;
   const { peer_port: peerPort, client_port: clientPort } = inputs.settings.consensus;
-  const calm = isCalm(facts);
   return {
     outputs: { consensus: consensusOf(durable, member, inputs, tls, snapshot) },
     conditions: conditionsOf({
@@ -86,14 +83,15 @@ export function outcomeOf(facts: PassFacts) {
       nameOf: (id) => (id === inputs.self ? 'this node' : nameIn(inputs.cards, id)),
       versions: versionsIn(inputs.cards, durable, member),
     }),
-    againMs: calm ? CALM_MS : SOON_MS,
-    // A new node changes cards, gossip and mesh a dozen times: that must not query the voters each time.
-    restMs: calm ? CALM_MS : 0,
   } satisfies Outcome;
 }
 
-/** Nothing is under way that the next look would carry on. */
-function isCalm({ durable, member, applied }: PassFacts): boolean {
+/** Nothing is under way that the next look would carry on. Pure. */
+export function isCalm({
+  durable,
+  member,
+  applied,
+}: Pick<PassFacts, 'durable' | 'member' | 'applied'>): boolean {
   const { look, joining, membership } = member;
   const settled = joining.kind === 'run' || joining.kind === 'client';
   const changes = membership !== undefined && membership.kind !== 'calm';

@@ -8,14 +8,23 @@ import type { PeerChannel } from '../discovery/channel/channel.ts';
 import type { OwnPast } from '../discovery/own-past.ts';
 import type { Outcome } from '../engine/controller.ts';
 import type { Units } from '../engine/units.ts';
-import { createKeeper, type Keeper, loadDurable, rememberVoters, saveDurable } from '../genesis/durable.ts';
+import {
+  createKeeper,
+  type Durable,
+  type Keeper,
+  loadDurable,
+  rememberVoters,
+  saveDurable,
+} from '../genesis/durable.ts';
 import { createFounding, type Founding } from '../genesis/founding.ts';
 import { createObserver, type Observation } from '../genesis/observation.ts';
+import { createAnnouncer } from './announce.ts';
 import { setAside } from './data.ts';
 import { type Inputs, observationInputs } from './inputs.ts';
 import { createMember, type Member, type MemberView } from './member.ts';
 import { renameMissing } from './missing.ts';
-import { LEFT, NO_CORE_NODE, outcomeOf } from './outcome.ts';
+import { isCalm, LEFT, NO_CORE_NODE, outcomeOf } from './outcome.ts';
+import { paceOf } from './pace.ts';
 import type { SurveyAnswer } from './survey.ts';
 
 /** Consensus for as long as the node has one identity. */
@@ -55,6 +64,8 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
   let evicted: readonly string[] = [];
   let last: MemberView | undefined;
   let place: SurveyAnswer['place'] = 'none';
+  let steppedMs = Number.NEGATIVE_INFINITY;
+  const announce = createAnnouncer(channel);
   const observation = () =>
     observer.look({ ...observationInputs(inputs), nowMs: clock.monotonicMs(), evicted });
   const founding = createFounding({
@@ -82,16 +93,17 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
     }),
     async pass(now, gone) {
       [inputs, evicted] = [now, gone];
-      const { genesis, started, staleData, left } = keeper.now();
+      const before = keeper.now();
+      const { genesis, started, staleData, left } = before;
       if (left) {
         await member.etcd.stop();
         await setAside(paths.state);
         return LEFT;
       }
-      if (inputs.isRelayed && genesis === undefined && observation().geneses.length === 0)
-        return NO_CORE_NODE;
+      const { geneses, nowMs: beganMs } = observation();
+      if (inputs.isRelayed && genesis === undefined && geneses.length === 0) return NO_CORE_NODE;
       const hasData = started === true && !staleData;
-      const hasRivals = observation().geneses.some((other) => other.genesis.uuid !== genesis?.uuid);
+      const hasRivals = geneses.some((other) => other.genesis.uuid !== genesis?.uuid);
       const found = await founding.pass({
         hasData,
         empty: hasRivals && hasData && (await member.isEmpty()) && !(await deps.isUsed?.()),
@@ -100,22 +112,36 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
       });
       const seen = observation();
       const { nowMs, present } = seen;
+      announce(inputs, keeper.now(), present);
+      const progress = progressOf(before, last);
       last = await member.pass({ ...inputs, nowMs, present }).catch(renameMissing);
       const unwritten = await rememberVoters(keeper, last.look.members);
+      const facts = { durable: keeper.now(), member: last, applied: member.hasApplied(inputs.caKeys) };
       const outcome = outcomeOf({
-        inputs,
-        durable: keeper.now(),
-        observation: seen,
-        founding: found,
-        member: last,
-        applied: member.hasApplied(inputs.caKeys),
+        ...{ ...facts, inputs, observation: seen, founding: found },
         tls: member.etcd.tls,
         snapshot: member.snapshots.state(),
       });
       place = outcome.outputs.consensus.place;
-      return { ...outcome, conditions: [...unwritten, ...outcome.conditions] };
+      const endedMs = clock.monotonicMs();
+      if (progressOf(facts.durable, last) !== progress) steppedMs = endedMs;
+      return {
+        ...outcome,
+        ...paceOf({ isCalm: isCalm(facts), sinceStepMs: endedMs - steppedMs, tookMs: endedMs - beganMs }),
+        conditions: [...unwritten, ...outcome.conditions],
+      };
     },
   };
+}
+
+/** Differs after a step on the way into a cluster, or of its members: the next one may follow at once. */
+function progressOf(
+  { genesis, confirmed, started, clusterId }: Durable,
+  seen: MemberView | undefined,
+): string {
+  const { joining, membership } = seen ?? {};
+  const isChange = membership !== undefined && membership.kind !== 'calm' && membership.kind !== 'wait';
+  return [genesis?.uuid, confirmed, started, clusterId, joining?.kind, isChange && membership.kind].join();
 }
 
 export async function keeperOf(state: string): Promise<Keeper> {

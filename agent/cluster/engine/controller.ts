@@ -31,6 +31,8 @@ export interface Controller {
   readonly outputs: readonly (keyof Resources)[];
   /** The inputs for which {@link Outcome.restMs} does not count. */
   readonly urgent?: readonly (keyof Resources)[];
+  /** What is urgent in the other inputs, as text: the rest ends when it differs. Called for each change, so it is cheap. */
+  urgentIn?(view: Pick<View, 'get'>): string;
   /** @param signal aborts when the agent stops or the pass takes more than `timeoutMs` */
   reconcile(view: View, signal: AbortSignal): Promise<Outcome>;
   /** When the agent stops in order, after the last pass or its time. Engines (Serf, etcd, the mesh) keep running. */
@@ -130,7 +132,13 @@ async function loop(
   rests: () => boolean,
   found: (conditions: readonly FoundCondition[]) => void,
 ): Promise<void> {
-  const unwatch = store.watch(controller.inputs, bell.change);
+  let urgent = controller.urgentIn?.(store);
+  const unwatch = store.watch(controller.inputs, () => {
+    const before = urgent;
+    urgent = controller.urgentIn?.(store);
+    if (urgent === before) bell.change();
+    else bell.ring();
+  });
   const unwatchUrgent = store.watch(controller.urgent ?? [], bell.ring);
   const view: View = {
     get: (name) => store.get(name),

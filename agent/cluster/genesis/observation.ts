@@ -88,11 +88,12 @@ export function createObserver(startedMs: number): Observer {
       lookedMs += Math.min(nowMs - lastLookMs, LONGEST_LOOK_MS);
       lastLookMs = nowMs;
       const others = cards.filter(({ card }) => card.id !== self && !evicted.includes(card.id));
-      const here = others.filter((known) => isPresent(known, nowMs, gossip, mesh));
+      const here = others.filter(presenceAt(nowMs, gossip, mesh));
       const present = here.map(({ card }) => card.id);
       for (const id of present) lastSeenMs.set(id, nowMs);
+      const isHere = new Set(present);
       if (present.some((id) => !before.has(id))) newestContactMs = nowMs;
-      before = new Set(present);
+      before = isHere;
       const met = [...addresses, ...here.flatMap(({ card }) => card.addresses)];
       const joined = contacts.filter(({ via }) => via === 'join');
       const left = new Set(gossip?.members.filter(({ status }) => status === 'left').map(({ id }) => id));
@@ -117,7 +118,7 @@ export function createObserver(startedMs: number): Observer {
             nowMs - heardMs <= HEARD_MS &&
             id !== undefined &&
             id !== self &&
-            !present.includes(id) &&
+            !isHere.has(id) &&
             !evicted.includes(id),
         ),
         lastSeenMs: new Map(lastSeenMs),
@@ -134,17 +135,20 @@ export function createObserver(startedMs: number): Observer {
 }
 
 /** Proven over the peer channel a moment ago; or alive in Serf, and a peer in the mesh that has answered. Pure. */
-export function isPresent(
-  { card, provenMs }: KnownCard,
+export function presenceAt(
   nowMs: number,
   gossip: Gossip | undefined,
   mesh: Mesh | undefined,
-): boolean {
-  const member = gossip?.members.find(({ id }) => id === card.id);
-  if (member !== undefined && member.status !== 'alive') return false;
-  if (provenMs !== undefined && nowMs - provenMs <= PROVEN_MS) return true;
-  const age = mesh?.peers.find(({ id }) => id === card.id)?.handshakeAge;
-  return member !== undefined && age !== undefined && age <= HANDSHAKE_S;
+): (known: KnownCard) => boolean {
+  const statuses = new Map(gossip?.members.map(({ id, status }) => [id, status]));
+  const ages = new Map(mesh?.peers.map(({ id, handshakeAge }) => [id, handshakeAge]));
+  return ({ card, provenMs }) => {
+    const status = statuses.get(card.id);
+    if (status !== undefined && status !== 'alive') return false;
+    if (provenMs !== undefined && nowMs - provenMs <= PROVEN_MS) return true;
+    const age = ages.get(card.id);
+    return status !== undefined && age !== undefined && age <= HANDSHAKE_S;
+  };
 }
 
 function genesesIn(cards: readonly Card[], isVerified: (value: unknown) => value is Genesis): SeenGenesis[] {

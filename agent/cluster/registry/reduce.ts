@@ -90,6 +90,7 @@ interface Found {
   admission?: Registry['admission'] | undefined;
   locksOut?: true;
   settingsStamp?: string;
+  membersStamp?: number;
   nextId?: number | undefined;
   accountsRevision?: string;
   agreed?: Agreement | undefined;
@@ -119,7 +120,12 @@ function nothingFound(): Found {
 
 /** A reader for each kind of key; it returns whether the entry is valid. */
 function readersInto(found: Found): Readonly<Record<string, (name: string, entry: Entry) => boolean>> {
+  const stamp = (_name: string, { modRevision }: Entry) => {
+    found.membersStamp = Math.max(found.membersStamp ?? 0, Number(modRevision));
+    return true;
+  };
   return {
+    ...{ members: stamp, leaving: stamp, lost: stamp },
     nodes: (id, entry) => {
       const node = nodeOf(id, entry);
       return node !== undefined && found.nodes.push(node) > 0;
@@ -211,7 +217,7 @@ function sorted(found: Found): Registry {
   const { nodes, addresses, names, labels, evicted, evictedNames, tokens } = found;
   const { holders, moves, roleReports, kept } = found;
   const { nextId, accountsRevision: revision, users, groups, first } = found;
-  const { agreed, turn, reports, admission, locksOut, waiting, settingsStamp } = found;
+  const { agreed, turn, reports, admission, locksOut, waiting, settingsStamp, membersStamp } = found;
   return {
     nodes: nodes.sort(by(({ id }) => id)),
     addresses: Object.fromEntries(addresses.sort(by(([ip]) => ip))),
@@ -224,6 +230,7 @@ function sorted(found: Found): Registry {
     tokens: tokens.sort(by(({ id }) => id)),
     ...(admission && { admission }),
     ...(settingsStamp && { settingsStamp }),
+    ...(membersStamp && { membersStamp }),
     ...(locksOut && { locksOut }),
     ...(waiting.length === 0 ? {} : { waiting: waiting.sort(by(({ id }) => id)) }),
     ...(moves.length === 0 ? {} : { moves: Object.fromEntries(moves.sort(by(([role]) => role))) }),

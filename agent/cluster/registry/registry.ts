@@ -32,6 +32,8 @@ export interface Registry {
   readonly labels?: Readonly<Record<string, LabelChanges>>;
   /** See `KEYS.settingsStamp`; absent before the first change. */
   readonly settingsStamp?: string;
+  /** Differs after a change of etcd's members or leader, and after a node has asked for one. */
+  readonly membersStamp?: number;
   /** Absent before the first one. */
   readonly accounts?: Accounts;
   /** Absent before the first report. */
