@@ -56,7 +56,13 @@ test('slower timers apply soon for most voters or by settings, after minutes for
 });
 
 test('faster timers wait; without a restart of etcd only a tenth of the time', () => {
-  const lease = untilStep(facts({ needs: all({ need: 'fast', runs: 'normal' }) }));
+  const needs = all({ need: 'fast', runs: 'normal' });
+  const first = untilStep(facts({ needs }));
+  assert.ok(
+    first.step.kind === 'agree' && first.nowMs === 0,
+    'a cluster that has never changed does not wait',
+  );
+  const lease = untilStep(facts({ needs, agreed: { ...AGREED, direction: 'slower' } }));
   assert.ok(lease.step.kind === 'agree' && lease.step.agreement.step === 'fast' && lease.nowMs === 60_000);
   const slow = { ...AGREED, step: 'slow' } as const;
   const etcd = untilStep(facts({ agreed: slow, needs: all({ need: 'fast', runs: 'slow' }) }));
@@ -111,6 +117,7 @@ test('with two voters, neither restarts its etcd; a single voter does', () => {
   assert.equal(planAgreement(two).step.kind, 'none');
   const alone = facts({ agreed, needs: all(old), voters: voters('a') });
   assert.deepEqual(planAgreement(alone).step, { kind: 'give-turn', id: 'a' });
+  assert.equal(untilStep({ ...alone, isAlone: true }, 300_000).step.kind, 'none', 'not without another node');
 });
 
 test('no etcd restarts while nodes become members or the key changes, but the wait has a limit', () => {

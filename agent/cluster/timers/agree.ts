@@ -39,6 +39,8 @@ export interface AgreementFacts {
    * cluster key is being changed, for which the voters take turns too.
    */
   readonly isBusy: boolean;
+  /** The cluster has no other node. etcd's timers are between members, and its restart would end every role. */
+  readonly isAlone?: boolean;
   readonly patience: Patience;
   readonly nameOf: (id: string) => string;
 }
@@ -119,7 +121,9 @@ function changeOf(
   const over = (sinceMs: number | undefined, ms: number) => sinceMs !== undefined && nowMs - sinceMs >= ms;
   if (over(someNeedSlowerMs, SOME_MS)) return wanted;
   if (over(slowerLastsMs, LASTS_MS)) return lasting;
-  const calmMs = agreed.calmSeconds * 1_000 * (sameEtcd(agreed.step, wanted) ? LEASE_ONLY : 1);
+  // The first step was agreed on while machines were starting, and a lease changes without a restart.
+  const leaseOnly = agreed.direction === undefined ? 0 : LEASE_ONLY;
+  const calmMs = agreed.calmSeconds * 1_000 * (sameEtcd(agreed.step, wanted) ? leaseOnly : 1);
   return over(fasterDoesMs, calmMs) ? wanted : undefined;
 }
 
@@ -157,7 +161,7 @@ function turnOf(
     (id) => !isDone(id) && answers(facts, id),
   );
   const waits = waited.busyMs !== undefined && nowMs - waited.busyMs < BUSY_MS;
-  const give = next !== undefined && !waits && mayStop(voters, next);
+  const give = next !== undefined && !waits && !facts.isAlone && mayStop(voters, next);
   return {
     step: give ? { kind: 'give-turn', id: next } : { kind: 'none' },
     patience: { ...waited, turn: before },

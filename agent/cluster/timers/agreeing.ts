@@ -74,7 +74,7 @@ export function createAgreeing({ client, log }: AgreeingDeps): Agreeing {
 function factsOf(
   view: View,
   self: string,
-): Pick<AgreementFacts, 'agreed' | 'turn' | 'reports' | 'isBusy' | 'nameOf'> {
+): Pick<AgreementFacts, 'agreed' | 'turn' | 'reports' | 'isBusy' | 'isAlone' | 'nameOf'> {
   const { voters = [], learners = [] } = view.get('consensus') ?? {};
   const { agreed, turn, reports = {} } = view.get('registry')?.timers ?? {};
   const cards = view.get('cards') ?? [];
@@ -83,6 +83,7 @@ function factsOf(
     agreed,
     turn,
     reports: new Map(Object.entries(reports)),
+    isAlone: cards.length === 0,
     isBusy:
       view.get('clusterKey')?.next !== undefined ||
       voters.length < targetVoters(cards.length + 1) ||

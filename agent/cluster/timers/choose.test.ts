@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareSteps, leaseFor, sameEtcd, stepOf, steps } from '../../base/config/steps.ts';
 import { lateOf, type Need, nextNeed, wordsFor } from './choose.ts';
-import { majorityMs, quantile } from './measure.ts';
+import { butForOne, majorityMs, quantile } from './measure.ts';
 
 const of = (late: number, before?: Need, nowMs = 0) => nextNeed(before, late, nowMs);
 
@@ -25,6 +25,14 @@ test('a slower step is needed at once, a faster one after a minute of reserve', 
   const broken = of(1_000, need, 55_000);
   assert.equal(broken.fasterSinceMs, undefined, 'one look that is late begins the minute again');
   assert.equal(of(5_000, need, 56_000).step, 'slowest');
+});
+
+test('a machine that has just started becomes fast as soon as it measures so, but only once', () => {
+  const busy = of(120, nextNeed(undefined, undefined, 0));
+  assert.equal(busy.step, 'normal', 'without room');
+  const fast = of(20, busy, 5_000);
+  assert.equal(fast.step, 'fast');
+  assert.equal(of(20, of(300, fast, 10_000), 15_000).step, 'normal');
 });
 
 test('a machine near a limit does not change its step with each look', () => {
@@ -81,4 +89,8 @@ test('the network delay is that of the majority: one slow voter slows down no ot
   assert.equal(majorityMs(4, [900, 2, 1_200, 800]), 800, 'only one is near');
   assert.equal(majorityMs(3, [1, 700, 800]), 700, 'a fourth voter that is about to go');
   assert.equal(majorityMs(2, []), undefined);
+});
+
+test('one stall of a disk does not count, however few writes were measured, and two do', () => {
+  assert.deepEqual([butForOne([786, 4]), butForOne([3, 786, 5, 900])], [4, 786]);
 });

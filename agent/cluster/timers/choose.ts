@@ -21,6 +21,8 @@ export interface Need {
   readonly step: StepName;
   /** Monotonic ms since when a faster step would do all the time; absent while it would not. */
   readonly fasterSinceMs?: number | undefined;
+  /** The step is still the one that was assumed before any measurement. */
+  readonly isAssumed?: true;
 }
 
 /** A faster step must have room: else a machine at a limit would change with each look. */
@@ -28,17 +30,18 @@ const ROOM = 0.6;
 const CALM_MS = 60_000;
 
 /**
- * What this machine needs: a slower step at once, a faster one when it has done for a minute. Pure.
+ * What this machine needs: a slower step at once, a faster one when it has done for a minute. That minute
+ * keeps it from changing back and forth, so its first change does not wait. Pure.
  *
  * @param late undefined until enough was measured
  */
 export function nextNeed(before: Need | undefined, late: number | undefined, nowMs: number): Need {
-  if (late === undefined) return before ?? { step: USUAL };
+  if (late === undefined) return before ?? { step: USUAL, isAssumed: true };
   if (before === undefined) return { step: leastFor(late, undefined) };
   const step = leastFor(late, before.step);
   const order = compareSteps(step, before.step);
-  if (order > 0) return { step };
-  if (order === 0) return { step };
+  if (before.isAssumed) return order === 0 ? before : { step };
+  if (order >= 0) return { step };
   const fasterSinceMs = before.fasterSinceMs ?? nowMs;
   return nowMs - fasterSinceMs >= CALM_MS ? { step } : { step: before.step, fasterSinceMs };
 }

@@ -12,17 +12,19 @@ export interface Measure {
   now(others: readonly string[]): Lateness | undefined;
   /** Look at the disk; never throws: one that cannot be written to has a condition of its own. */
   probeDisk(): Promise<void>;
+  /** Whether the disk should be looked at again soon. */
+  lacksProbes(): boolean;
   /** A question to another voter took this long; undefined when it was not answered. */
   noteRoundTrip(id: string, ms: number | undefined): void;
   close(): void;
 }
 
-const TICK_MS = 500;
+const TICK_MS = 1_000;
 /** A minute of ticks. */
-const TICKS = 120;
+const TICKS = 60;
 /** Two minutes, of the disk and of each other voter. */
 const PROBES = 12;
-const ENOUGH_TICKS = 10;
+const [ENOUGH_TICKS, ENOUGH_PROBES] = [5, 2];
 /** Loading the program keeps it busy, and says nothing of what follows. */
 const STARTING_MS = 5_000;
 
@@ -31,18 +33,18 @@ export function createMeasure(folder: string): Measure {
   const scheduling: number[] = [];
   const disk: number[] = [];
   const network = new Map<string, number[]>();
-  let dueMs = startedMs + TICK_MS;
-  const stop = clock.every(TICK_MS, () => {
+  let dueMs = startedMs + clock.coalesced(TICK_MS, startedMs);
+  const stop = clock.aboutEvery(TICK_MS, () => {
     const nowMs = clock.monotonicMs();
     if (nowMs - startedMs > STARTING_MS) keep(scheduling, Math.max(0, nowMs - dueMs), TICKS);
-    dueMs = nowMs + TICK_MS;
+    dueMs = nowMs + clock.coalesced(TICK_MS, nowMs);
   });
   return {
     now(others) {
-      if (scheduling.length < ENOUGH_TICKS || disk.length === 0) return undefined;
+      if (scheduling.length < ENOUGH_TICKS || disk.length < ENOUGH_PROBES) return undefined;
       return {
         schedulingMs: quantile(scheduling, 0.95),
-        diskMs: quantile(disk, 0.9),
+        diskMs: butForOne(disk),
         networkMs: majorityMs(
           others.length,
           [...network].filter(([id]) => others.includes(id)).map(([, list]) => quantile(list, 0.9)),
@@ -53,6 +55,7 @@ export function createMeasure(folder: string): Measure {
       const ms = await diskProbe.syncMs(path.join(folder, 'sync-probe')).catch(() => undefined);
       if (ms !== undefined) keep(disk, ms, PROBES);
     },
+    lacksProbes: () => disk.length < ENOUGH_PROBES,
     noteRoundTrip(id, ms) {
       if (ms === undefined) return void network.delete(id);
       const list = network.get(id) ?? [];
@@ -79,6 +82,11 @@ export function majorityMs(others: number, answeredMs: readonly number[]): numbe
   const needed = Math.ceil(others / 2);
   const sorted = answeredMs.toSorted((a, b) => a - b);
   return sorted[Math.min(needed, sorted.length) - 1];
+}
+
+/** The greatest value but one: a single stall, as when a machine starts, says nothing of its disk. Pure. */
+export function butForOne(list: readonly number[]): number {
+  return list.toSorted((a, b) => b - a)[1] ?? 0;
 }
 
 /** The value below which this share of the list lies. Pure. */

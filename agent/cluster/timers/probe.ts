@@ -20,6 +20,7 @@ interface Probe {
 /** The disk and the other voters are measured on voters only: their pace affects all nodes, a client's only itself. */
 const VOTER_PROBE_MS = 10_000;
 const CLIENT_PROBE_MS = 60_000;
+const FIRST_PROBES_MS = 4_000;
 
 export function createProbe(client: Pick<EtcdClient, 'status'>, folder: string): Probe {
   const measure = createMeasure(folder);
@@ -41,7 +42,8 @@ export function createProbe(client: Pick<EtcdClient, 'status'>, folder: string):
     async look(view, self, nowMs) {
       const { place = 'none', voters = [], endpoints = [] } = view.get('consensus') ?? {};
       const hasTurn = view.get('registry')?.timers?.turn === self;
-      if (!hasTurn && nowMs - probedMs < (place === 'client' ? CLIENT_PROBE_MS : VOTER_PROBE_MS)) return;
+      const apartMs = place === 'client' ? CLIENT_PROBE_MS : VOTER_PROBE_MS;
+      if (!hasTurn && nowMs - probedMs < (measure.lacksProbes() ? FIRST_PROBES_MS : apartMs)) return;
       probedMs = nowMs;
       const peers = view.get('mesh')?.peers ?? [];
       const urlOf = (id: string) => {
