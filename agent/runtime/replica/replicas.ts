@@ -60,6 +60,7 @@ function createKeeper(
   storeOf: (role: string) => Promise<Store>,
 ): StateKeeper {
   const place = path.join(paths.state, state.folder);
+  const folder = roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) });
   let begun: { readonly begin: Begin; readonly store: Store; readonly epoch: string } | undefined;
   let holder: Holder | undefined;
   const ownId = () => {
@@ -87,13 +88,25 @@ function createKeeper(
   };
 
   return {
+    async expect() {
+      try {
+        await needRoom(paths.state);
+        const store = await storeOf(role.name);
+        const [newest] = store.generations();
+        if (newest === undefined) return;
+        const tree = await store.tree(newest.at);
+        await folder.draft(tree, store.chunks(newest.at, tree));
+      } catch (error) {
+        log.debug("a role's state was not prepared", { role: role.name, reason: textOf(error) });
+      }
+    },
     async restore(fence, signal, isInUse) {
       await needRoom(paths.state);
       const epoch = epochFrom(fence, recoveriesIn(get));
       const store = await storeOf(role.name);
       const begin = await restore({
         ...{ role: role.name, me: ownId(), epoch, client, store, nameOf, log, signal, isInUse },
-        folder: roleFolder({ folder: place, noteFile: path.join(notesFolder(paths), role.name) }),
+        folder,
         connect: connect(epoch),
         others,
       });

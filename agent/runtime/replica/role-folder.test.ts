@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { makeSandbox } from '../../testing/sandbox.ts';
@@ -76,4 +76,41 @@ test('a state that lacks a folder is restored with all its files', async (t) => 
   }
   await folder.replace(tree, chunks(), new AbortController().signal);
   assert.deepEqual(readFileSync(path.join(place, 'hash.1/job.7/script')), bytes);
+});
+
+test('a state that was drafted is completed with what differs, and nothing of the draft is left', async (t) => {
+  const { place, folder } = station(t);
+  const { tree, chunks } = state();
+  await folder.draft(tree, chunks());
+  assert.deepEqual(readdirSync(place), ['old'], 'a draft replaces nothing');
+  const drafted = statSync(`${place}.restoring/job/part`).ino;
+  const short = Buffer.from('short');
+  applyChanges(tree, [
+    ['job/large', { mode: 0o600, size: short.length, chunks: [chunkDigest(short)] }],
+    ['empty', undefined],
+    ['new', { mode: 0o750, chunks: [] }],
+  ]);
+  async function* more() {
+    yield [chunkDigest(short), short] as const;
+  }
+  await folder.replace(tree, more(), new AbortController().signal);
+  assert.deepEqual(readdirSync(place, { recursive: true }).sort(), ['job', 'job/large', 'job/part', 'new']);
+  assert.deepEqual(readFileSync(path.join(place, 'job/large')), short);
+  const part = statSync(path.join(place, 'job/part'));
+  assert.deepEqual([part.ino, part.size, part.mode & 0o777], [drafted, chunkBytes(1), 0o700]);
+});
+
+test('a draft that failed, or was removed, is not built upon', async (t) => {
+  const { place, folder } = station(t);
+  const { tree, chunks } = state();
+  async function* damaged() {
+    yield* chunks(1);
+    throw new Error('damaged');
+  }
+  await assert.rejects(folder.draft(tree, damaged()), /damaged/);
+  assert.equal(existsSync(`${place}.restoring`), false);
+  await folder.draft(tree, chunks());
+  rmSync(`${place}.restoring`, { recursive: true });
+  await folder.replace(tree, chunks(), new AbortController().signal);
+  assert.deepEqual(readFileSync(path.join(place, 'job/large')), LARGE);
 });

@@ -1,9 +1,13 @@
 import * as path from 'node:path';
-import { files, folders, stableRead } from '../../base/host.ts';
+import { clock, files, folders } from '../../base/host.ts';
+import { createTurns } from '../../cluster/engine/serial-queue.ts';
+import { settled } from '../roles/deadline.ts';
+import { type Chunks, draftFolder } from './draft-folder.ts';
 import type { Folder } from './restore-deps.ts';
-import { chunkBytes } from './tree.ts';
+import type { Tree } from './tree.ts';
 
-const NOTHING = new Uint8Array();
+/** Longer than any lease: by then the role is here, or elsewhere. */
+const DRAFT_MS = 90_000;
 
 interface RoleFolderDeps {
   /** Absolute. */
@@ -12,13 +16,21 @@ interface RoleFolderDeps {
   readonly noteFile: string;
 }
 
+interface RoleFolder extends Folder {
+  /** Put a state together beside the folder, so that `replace` has little left to do. */
+  draft(tree: Tree, chunks: Chunks): Promise<void>;
+}
+
 /**
  * The folder of a role on this node. What it holds need not be on the disk: after a power cut it is made again from the
  * packs, which are.
  */
-export function roleFolder({ folder, noteFile }: RoleFolderDeps): Folder {
-  const fresh = `${folder}.restoring`;
+export function roleFolder({ folder, noteFile }: RoleFolderDeps): RoleFolder {
+  const restoring = `${folder}.restoring`;
+  const fresh = draftFolder(restoring);
   const before = `${folder}.before`;
+  const turns = createTurns();
+  let drafting = new AbortController();
   return {
     async lastHeld() {
       const note = (await files.readLimited(noteFile, 100))?.bytes.toString('utf8').trim();
@@ -29,44 +41,34 @@ export function roleFolder({ folder, noteFile }: RoleFolderDeps): Folder {
       await files.needFolder(folder, 0o700);
       await files.writeVolatile(noteFile, epoch, 0o600);
     },
-    async replace(tree, chunks, signal) {
-      // From here on the folder is not what the last holder on this node left.
-      await files.remove(noteFile);
-      await folders.removeTree(fresh);
-      await files.needFolder(fresh, 0o700);
-      const writer = stableRead.openTree(fresh);
-      const places = new Map<string, [name: string, offset: number][]>();
-      const names = [...tree.entries.keys()].sort();
-      for (const name of names) {
-        const { size, chunks: digests } = tree.entries.get(name) ?? { chunks: [] };
-        // A state that lacks one folder is better than none.
-        const parent = path.dirname(name);
-        if (parent !== '.' && !tree.entries.has(parent)) await writer.folder(parent);
-        if (size === undefined) await writer.folder(name);
-        else if (size === 0) await writer.write(name, 0, NOTHING);
-        for (const [index, digest] of digests.entries()) {
-          const place: [string, number] = [name, index * chunkBytes(size ?? 0)];
-          const others = places.get(digest);
-          if (others === undefined) places.set(digest, [place]);
-          else others.push(place);
+    draft: (tree, chunks) =>
+      turns.exclusive(async () => {
+        const own = new AbortController();
+        drafting = own;
+        const drop = async () => drafting === own && fresh.remove();
+        try {
+          await fresh.fill(tree, chunks, own.signal);
+          if ((await files.look(folder)) !== undefined) await folders.removeTree(before);
+          clock.afterIfRunning(DRAFT_MS, () => void settled(turns.exclusive(drop)));
+        } catch (error) {
+          await drop();
+          throw error;
         }
-      }
-      for await (const [digest, bytes] of chunks) {
+      }),
+    async replace(tree, chunks, signal) {
+      signal.addEventListener('abort', () => drafting.abort(), { once: true });
+      await turns.exclusive(async () => {
+        // From here on the folder is not what the last holder on this node left.
+        await files.remove(noteFile);
+        await fresh.fill(tree, chunks, signal);
+        await fresh.finish();
         signal.throwIfAborted();
-        for (const [name, offset] of places.get(digest) ?? []) await writer.write(name, offset, bytes);
-      }
-      // Last, since a folder may be read-only.
-      for (const name of names.reverse()) {
-        const { size, mode } = tree.entries.get(name) ?? {};
-        if (mode !== undefined && mode !== (size === undefined ? 0o700 : 0o600))
-          await writer.mode(name, mode);
-      }
-      signal.throwIfAborted();
-      if ((await files.look(folder)) !== undefined) {
-        await folders.removeTree(before);
-        await folders.move(folder, before);
-      }
-      await folders.move(fresh, folder);
+        if ((await files.look(folder)) !== undefined) {
+          await folders.removeTree(before);
+          await folders.move(folder, before);
+        }
+        await folders.move(restoring, folder);
+      });
     },
   };
 }

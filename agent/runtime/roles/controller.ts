@@ -95,6 +95,7 @@ export function createRoles(deps: RolesDeps): RolesController {
         time,
         log,
         effects: (address) => createEffects({ ...deps, role, address, time, keeper: keeperOf(role) }),
+        expect: keeperOf(role)?.expect,
         changed: () => nudge(),
       }),
     );

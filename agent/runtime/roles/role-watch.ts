@@ -13,6 +13,7 @@ import type { ClusterFacts } from './cluster-facts.ts';
 import { settled, type Time, withDeadline } from './deadline.ts';
 import { apartMs, turnMs } from './election-delay.ts';
 import { type KeyObservation, type LeaseTiming, observe, type SeenKey, timingOf } from './lease.ts';
+import { createOverdue } from './overdue.ts';
 import { type Decision, planRole } from './plan.ts';
 import { createRoleHold, type Effects, type RoleHold } from './role-hold.ts';
 import type { Pace } from './terms.ts';
@@ -21,6 +22,8 @@ import { readRole } from './watch.ts';
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
 const CALM_LEASE_SECONDS = 10;
+/** In a new cluster, how long a calm role leaves the processor to the start of what runs jobs. */
+const WORKLOADS_FIRST_MS = 15_000;
 /** How long a move waits for the workload that its role requires: slurmd waits after each move of its controller. */
 const REQUIRED_MS = 30_000;
 
@@ -32,6 +35,8 @@ interface RoleWatchDeps {
   readonly time: Time;
   readonly log: Log;
   readonly effects: (address: string | undefined) => Effects;
+  /** See `StateKeeper.expect`. */
+  readonly expect?: (() => Promise<void>) | undefined;
   readonly changed: () => void;
   /** Another than the setting's; for tests. */
   readonly timing?: LeaseTiming;
@@ -67,6 +72,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
   let restUntilMs = Number.NEGATIVE_INFINITY;
 
   const answer = createMoveAnswer(role);
+  const overdue = createOverdue(deps.expect);
   const roleHold = createRoleHold({
     role: role.name,
     client,
@@ -96,6 +102,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
     observation = observe(observation, key, time.nowMs());
     former = key?.id ?? former;
     roleHold.witness(key);
+    overdue.see(key);
     if (isNews) changed();
   };
 
@@ -121,6 +128,8 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
       roleHold.adapt(pace);
       const may = mayRun(role, now, roleHold.state === 'idle');
       const move = now.moves[role.name];
+      const waitMs = delayMs(role, now, former);
+      overdue.setNext(may === true && waitMs === 0 && former !== now.me);
       const decision = planRole(
         {
           me: now.me,
@@ -130,7 +139,7 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
           observation,
           fence: roleHold.fence,
           move: move && { to: move.to, revision: move.revision, isAccepted: move.answer === 'ready' },
-          turnMs: delayMs(role, now, former),
+          turnMs: waitMs,
           backoffUntilMs,
           lastFault,
           lastTryMs,
@@ -182,9 +191,14 @@ function stateOf(
 }
 
 /** How long this node leaves a free role to better candidates. */
-function delayMs({ name }: Role, clusterFacts: ClusterFacts, former: string | undefined): number {
-  const { me, voters, alive, workloads, holders } = clusterFacts;
-  return turnMs({ role: name, me, voters, alive, former }) + apartMs(me, apartOf(workloads[name]), holders);
+function delayMs({ name, isCalm }: Role, clusterFacts: ClusterFacts, former: string | undefined): number {
+  const { me, voters, alive, workloads, holders, waiting, slack } = clusterFacts;
+  const isEarly = isCalm && former === undefined && waiting.length > 0;
+  return (
+    turnMs({ role: name, me, voters, alive, former }) +
+    apartMs(me, apartOf(workloads[name]), holders) +
+    (isEarly ? WORKLOADS_FIRST_MS * slack : 0)
+  );
 }
 
 function apartOf(settings: ClusterFacts['workloads'][Role['name']]): readonly string[] {

@@ -10,6 +10,8 @@ export interface StateKeepers {
 
 /** One role's state while its holder starts, works and stops. */
 export interface StateKeeper {
+  /** The role may come here soon: do the part of {@link restore} that needs no right to it. Never throws. */
+  expect(): Promise<void>;
   /**
    * Before the units start: have the folder as it was committed last.
    *
