@@ -123,20 +123,25 @@ export function parsed(text: string): unknown {
 export function lacking(agents: ReadonlyMap<string, AgentStatus | string>): string | undefined {
   const clusters = new Set<string>();
   for (const [name, agent] of agents) {
-    if (typeof agent === 'string') return `${name}: ${agent}`;
-    if (agent.state !== 'ready') {
-      const reason = agent.conditions?.find(({ state }) => state === agent.state)?.summary;
-      return `${name} is ${agent.state}${reason === undefined ? '' : `: ${reason}`}`;
-    }
-    if (!agent.consensus?.quorum) return `${name} has no quorum`;
-    const alive = aliveSeenBy(agent);
-    if (alive < agents.size) return `${name} sees ${alive} of ${count(agents.size, 'node')}`;
-    const voters = agent.consensus.voters.length;
-    const wanted = targetVoters(agents.size);
-    if (voters < wanted) return `${name} sees ${voters} of ${count(wanted, 'voter')}`;
+    const lack = lackOf(name, agent, agents.size);
+    if (lack !== undefined || typeof agent === 'string') return lack;
     clusters.add(agent.cluster?.uuid ?? '');
   }
   return clusters.size > 1 ? `the nodes are split into ${clusters.size} clusters` : undefined;
+}
+
+/** What keeps one node from being in a whole cluster of this size, or undefined. Pure. */
+export function lackOf(name: string, agent: AgentStatus | string, size: number): string | undefined {
+  if (typeof agent === 'string') return `${name}: ${agent}`;
+  if (agent.state !== 'ready') {
+    const reason = agent.conditions?.find(({ state }) => state === agent.state)?.summary;
+    return `${name} is ${agent.state}${reason === undefined ? '' : `: ${reason}`}`;
+  }
+  if (!agent.consensus?.quorum) return `${name} has no quorum`;
+  const alive = aliveSeenBy(agent);
+  if (alive < size) return `${name} sees ${alive} of ${count(size, 'node')}`;
+  const [voters, wanted] = [agent.consensus.voters.length, targetVoters(size)];
+  return voters < wanted ? `${name} sees ${voters} of ${count(wanted, 'voter')}` : undefined;
 }
 
 /** What keeps Kubernetes from running pods on each of these nodes, or undefined. Pure. */

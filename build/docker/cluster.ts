@@ -1,7 +1,7 @@
 /** The quick cluster as the engine has it: found by labels, brought up, taken away. */
 import { OperatorError } from '../errors.ts';
 import { clock } from '../host.ts';
-import { type AgentStatus, agentStatus, lacking, lackingPods } from './agents.ts';
+import { type AgentStatus, agentStatus, lacking, lackingPods, lackOf } from './agents.ts';
 import { networkArgv, nodeCommands } from './argv.ts';
 import type { Engine } from './engine.ts';
 import { type Made, withKept } from './existing.ts';
@@ -10,6 +10,7 @@ import {
   clusterCommand,
   containerName,
   LABELS,
+  type NodeSpec,
   networkOf,
   nodesOf,
   PREVIOUS,
@@ -19,6 +20,10 @@ import {
 } from './spec.ts';
 
 export type { RunningNode };
+
+const AT_ONCE = 5;
+/** Each question starts processes, and starting nodes need the processors: all are asked rarely, one that is late often. */
+const [ALL_MS, ONE_MS] = [5_000, 400];
 
 /** The containers of a cluster, by number. */
 export async function listNodes(engine: Engine, cluster: string): Promise<RunningNode[]> {
@@ -120,24 +125,35 @@ export async function bringUp(
       undo.unshift(['network', 'rm', networkOf(cluster)]);
       say(`network ${networkOf(cluster)}: ${cluster.subnet}`);
     }
-    for (const node of nodesOf(cluster)) {
+    const start = async (node: NodeSpec): Promise<string> => {
       const known = present.get(node.name);
-      if (known?.state === 'running') continue;
       if (known !== undefined) {
         await engine.run([known.state === 'paused' ? 'unpause' : 'start', known.container]);
-        say(`${node.name}: restarted`);
-        continue;
+        return `${node.name}: restarted`;
       }
       // A container that was created but could not be started is there all the same.
       const before = await engine.try(['container', 'inspect', node.container]);
       if (before.exitCode !== 0) undo.unshift(['rm', '--force', '--volumes', node.container]);
       for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
-      say(`${node.name}: started, ${node.address}`);
-    }
+      return `${node.name}: started, ${node.address}`;
+    };
+    const missing = nodesOf(cluster).filter(({ name }) => present.get(name)?.state !== 'running');
+    for (const line of await inGroups(missing, start)) say(line);
   } catch (error) {
     for (const args of undo) await engine.try(args, NOT_STOPPED);
     throw error;
   }
+}
+
+/** A few nodes at a time. @throws the first error of a group, once nothing of that group is under way */
+async function inGroups<N, R>(nodes: readonly N[], work: (node: N) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let first = 0; first < nodes.length; first += AT_ONCE) {
+    const group = nodes.slice(first, first + AT_ONCE).map(work);
+    await Promise.allSettled(group);
+    for (const result of group) results.push(await result);
+  }
+  return results;
 }
 
 /** Give nodes new containers, one after the other. Their volumes stay, and so they are the nodes that they were. */
@@ -198,23 +214,25 @@ export async function waitUntilWhole(
         fix,
       });
     }
-    await clock.pause(1000, signal);
+    const late = nodes.find(({ name }) => lackOf(name, agents.get(name) ?? '', nodes.length));
+    const untilMs = Math.min(deadline, clock.monotonicMs() + ALL_MS);
+    await clock.pause(late?.state === 'running' ? ONE_MS : 1000, signal);
+    while (late?.state === 'running' && clock.monotonicMs() < untilMs) {
+      const agent = await agentStatus(engine, late.container);
+      if (typeof agent === 'string' || lackOf(late.name, agent, nodes.length) === undefined) break;
+      await clock.pause(ONE_MS, signal);
+    }
   }
 }
 
-/** The status of every node, one after the other where there are many: each answer costs the node a process. */
+/** The status of every node. */
 export async function askAll(
   engine: Engine,
   nodes: readonly RunningNode[],
 ): Promise<Map<string, AgentStatus | string>> {
-  const answers = new Map<string, AgentStatus | string>();
-  for (const { name, container, state } of nodes) {
-    answers.set(
-      name,
-      state === 'running' ? await agentStatus(engine, container) : `the container is ${state}`,
-    );
-  }
-  return answers;
+  const ask = async ({ name, container, state }: RunningNode) =>
+    [name, state === 'running' ? await agentStatus(engine, container) : `the container is ${state}`] as const;
+  return new Map(await inGroups(nodes, ask));
 }
 
 async function nodeEnded(
