@@ -8,12 +8,14 @@ import type { Machine } from '../qemu/machine.ts';
 import { waitFor } from '../qemu/wait.ts';
 import { makeNode } from '../test/nodes.ts';
 
-/** One first boot of an image with a whole seed, from power on until its agent is `ready`. Seconds. */
+/** One first boot of an image with a whole seed, from power on until it has run a job. Seconds. */
 export interface FirstBoot {
   /** Until the agent shows above the login prompt that the node is ready. */
   readonly ready: number;
   /** What QEMU computed until then, on the machine that emulates: hardly changes with what else runs there. */
   readonly cpu: number;
+  /** Until `srun true` has ended. */
+  readonly job: number;
   /** From the kernel's start until systemd had no job left: what `systemd-analyze` says. */
   readonly running: number;
 }
@@ -21,6 +23,8 @@ export interface FirstBoot {
 const LIMIT_MS = 20 * 60_000;
 /** What the prompt shows, see agent/interface/console/issue.ts: reading it starts no program, which would cost what is measured. */
 const ISSUE = '/run/issue.d/50-clusteros.issue';
+/** The agent writes it when it starts slurmd. */
+const SLURMD = '/run/clusteros/units/node-slurm.env';
 const READY = /^ {2}state +ready$/m;
 
 /** Everything that `clusteros-build seed` writes by default: an administrator with a key, DHCP, a cluster key. */
@@ -52,24 +56,27 @@ export async function firstBoot(
   try {
     await machine.start();
     const started = clock.monotonicMs();
-    await waitUntilReady(machine);
+    await waitForText(machine, ISSUE, READY);
     const ready = (clock.monotonicMs() - started) / 1000;
     const cpu = cpuSeconds(machine.pid ?? 0);
+    await waitForText(machine, SLURMD, /slurmd|-Z/);
+    await machine.guest.must(['sh', '-c', 'until srun true; do sleep 0.5; done'], { timeoutMs: LIMIT_MS });
+    const job = (clock.monotonicMs() - started) / 1000;
     const running = await secondsUntilRunning(machine);
     await look(machine);
-    return { ready, cpu, running };
+    return { ready, cpu, job, running };
   } finally {
     await machine.dispose();
   }
 }
 
-async function waitUntilReady(machine: Machine): Promise<void> {
+async function waitForText(machine: Machine, file: string, wanted: RegExp): Promise<void> {
   await waitFor(
-    'the node to be ready',
+    `${wanted} in ${file}`,
     async () => {
       if (!(await machine.guest.answers(5_000))) return { done: false, saw: 'no answer' };
-      const issue = await machine.guest.readText(ISSUE).catch((error: unknown) => String(error));
-      return READY.test(issue) ? { done: true, value: undefined } : { done: false, saw: issue };
+      const text = await machine.guest.readText(file).catch((error: unknown) => String(error));
+      return wanted.test(text) ? { done: true, value: undefined } : { done: false, saw: text };
     },
     { deadlineMs: LIMIT_MS, everyMs: 1_000, failFast: () => machine.trouble() },
   );
