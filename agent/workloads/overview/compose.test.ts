@@ -20,10 +20,13 @@ function overview({ nodes = {}, queueMs = NOW_MS, status = {}, ...rest } = {}) {
     `id-${name}`,
     {
       silentMs,
-      report: {
-        atMs: NOW_MS - 2_000,
-        value: { state: 'ready', image: 'a', conditions: [], vitals: VITALS, ...report },
-      },
+      report:
+        report === null
+          ? undefined
+          : {
+              atMs: NOW_MS - 2_000,
+              value: { state: 'ready', image: 'a', conditions: [], vitals: VITALS, ...report },
+            },
     },
   ]);
   const slurm = all.map(({ name, slurm }) => ({
@@ -174,5 +177,34 @@ test('a risk to the storage is a problem, and not a note as well', () => {
   assert.deepEqual(
     it.notes.map(({ topic }) => topic),
     ['storage', 'backup'],
+  );
+});
+
+test('a node without a report does not count as rolled back', () => {
+  const upgrade = { state: 'running', build: 'b', back: true, skipped: [], draining: [], restarting: [] };
+  const nodes = { node2: { ...DEAD, report: null }, node10: { report: null, member: { image: 'packages' } } };
+  const { done, total } = overview({ upgrade, nodes }).upgrade;
+  assert.deepEqual([done, total], [1, 3]);
+});
+
+test('the fix of a problem of several nodes fits each of them', () => {
+  const fixes = (fixOf) => {
+    const report = (name) => ({
+      report: { conditions: [{ code: 'x', state: 'waiting', summary: 'broken', fix: fixOf(name) }] },
+    });
+    const nodes = Object.fromEntries(['node1', 'node2', 'node10'].map((name) => [name, report(name)]));
+    return overview({ nodes }).problems.map((it) => `${it.nodes}: ${it.fix}`);
+  };
+  assert.deepEqual(
+    fixes((name) => `resume ${name}`),
+    ['node1,node2,node10: resume NODE'],
+  );
+  assert.deepEqual(
+    fixes(() => 'start node1'),
+    ['node1,node2,node10: start node1'],
+  );
+  assert.deepEqual(
+    fixes((name) => (name === 'node2' ? 'evict B' : 'evict A')),
+    ['node1,node10: evict A', 'node2: evict B'],
   );
 });

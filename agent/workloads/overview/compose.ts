@@ -1,6 +1,6 @@
 import type { NodeOverview, Overview } from '../../interface/api/overview.ts';
 import type { StatusNote } from '../../runtime/contract/service.ts';
-import { titleOf, type Upgrade } from '../upgrade/record.ts';
+import { titleOf } from '../upgrade/record.ts';
 import { capacityOf, nodesOf } from './nodes.ts';
 import { problemsOf } from './problems.ts';
 import { type Sources, timeOf } from './sources.ts';
@@ -41,7 +41,7 @@ export function overviewOf(sources: Sources): Overview {
         since: timeOf(sources, queue.atMs, seconds),
       })),
     },
-    upgrade: progressOf(sources.upgrade, nodes),
+    upgrade: progressOf(sources, nodes),
     notes: notesOf(status.notes ?? []),
     waiting: [...(status.admission?.waiting ?? [])],
     events: sources.events
@@ -61,10 +61,13 @@ function notesOf(notes: readonly StatusNote[]): Overview['notes'] {
   return shown.some(({ topic }) => topic === 'backup') ? shown : [...shown, NO_BACKUP];
 }
 
-function progressOf(upgrade: Upgrade | undefined, nodes: readonly NodeOverview[]): Overview['upgrade'] {
+function progressOf({ upgrade, heard }: Sources, nodes: readonly NodeOverview[]): Overview['upgrade'] {
   if (upgrade === undefined || upgrade.state === 'done' || upgrade.state === 'cancelled') return undefined;
   const { state, reason, build, back, skipped, restarting } = upgrade;
   const concerned = nodes.filter(({ id, health }) => health !== 'off' && !skipped.includes(id));
-  const done = concerned.filter(({ id, image }) => (image === build) !== back && !restarting.includes(id));
+  // Without a report, a node only seems to run another build.
+  const isDone = ({ id, image }: NodeOverview) =>
+    back ? image !== build && heard.get(id)?.report !== undefined : image === build;
+  const done = concerned.filter((node) => isDone(node) && !restarting.includes(node.id));
   return { title: titleOf(upgrade), state, reason, done: done.length, total: concerned.length };
 }

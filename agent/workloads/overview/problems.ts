@@ -81,7 +81,7 @@ function drainFix(reason: string): string {
 
 function merged(problems: readonly Problem[]): Problem[] {
   const groups = Map.groupBy(problems, ({ code, summary }) => `${code} ${summary}`).values();
-  return [...groups].flatMap((group) => {
+  return [...groups].flatMap(withOneFix).flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
     const nodes = group.flatMap((it) => it.nodes);
@@ -94,6 +94,16 @@ function merged(problems: readonly Problem[]): Problem[] {
     const fix = OWN_CODES.test(first.code) ? first.fix.replaceAll('NODE', `${nodes[0]}`) : first.fix;
     return { ...first, summary, fix: named(fix) };
   });
+}
+
+/** Fixes that differ only in the name of their node become one with NODE. Other differences split the group. */
+function withOneFix(group: readonly Problem[]): (readonly Problem[])[] {
+  if (group.every(({ fix }) => fix === group[0]?.fix)) return [group];
+  const general = ({ fix, nodes }: Problem) =>
+    fix.replace(/[\w-]+/g, (word) => (word === nodes[0] ? 'NODE' : word));
+  return [...Map.groupBy(group, general)].map(([fix, same]) =>
+    same.length === 1 ? same : same.map((it) => ({ ...it, fix })),
+  );
 }
 
 function ofSeveral({ code, summary }: Problem, nodes: number): string {
