@@ -16,7 +16,9 @@ async function deletedOf(
     if (argv.includes('hostnames')) return `${last}\n`;
     if (argv.includes('delete')) deleted.push(last);
     if (argv.includes('state=drain')) deleted.push(`${argv[2]} drained`);
-    return `NodeName=${last} State=${states[last]} Reason=left the cluster [root@2026-12-18T15:00:00]`;
+    const lineOf = (name: string) =>
+      `NodeName=${name} State=${states[name]} Reason=left the cluster [root@2026-12-18T15:00:00]\n`;
+    return last.split(',').map(lineOf).join('');
   };
   const known = Object.keys(states).map((name) => ({ name, address: addresses[name] ?? '' }));
   await removeDeparted(ask, known, new Set(members), new Map(Object.entries(called)));
@@ -32,7 +34,7 @@ test('a node that left is removed from SLURM once it is down, unless a job names
     node5: 'IDLE',
     node6: 'IDLE+DRAIN',
   };
-  assert.deepEqual(await deletedOf(states, ['node1', 'node2']), ['nodename=node3', 'nodename=node6']);
+  assert.deepEqual(await deletedOf(states, ['node1', 'node2']), ['nodename=node3,node6']);
   assert.deepEqual(await deletedOf(states, Object.keys(states)), []);
 });
 
@@ -54,4 +56,18 @@ test('a node with other cards than SLURM knows is removed, unless a job names it
   const ask = async (...argv: readonly string[]) => (argv[0] === 'squeue' ? 'node4||\n' : `${argv.at(-1)}\n`);
   assert.equal(await forgetNode(ask, 'node1'), true);
   assert.equal(await forgetNode(ask, 'node4'), false);
+});
+
+test('a rack that has left takes three commands', async () => {
+  const rack = Array.from({ length: 40 }, (_, index) => ({ name: `node${index}`, address: '' }));
+  const commands: string[] = [];
+  const ask = async (...argv: readonly string[]) => {
+    commands.push(argv.join(' '));
+    return argv.includes('show') ? rack.map(({ name }) => `NodeName=${name} State=DOWN\n`).join('') : '';
+  };
+  await removeDeparted(ask, rack, new Set(), new Map());
+  assert.deepEqual(
+    [commands.length, commands[2]],
+    [3, `scontrol delete nodename=${rack.map(({ name }) => name)}`],
+  );
 });

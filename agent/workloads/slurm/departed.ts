@@ -34,17 +34,21 @@ export async function removeDeparted(
   if (departed.length === 0) return;
   const needed = await namedByJobs(ask);
   if (needed === undefined) return;
-  for (const node of departed) {
-    const { name } = node;
-    const shown = (await ask('scontrol', '--oneliner', 'show', 'node', name)) ?? '';
-    const { flags, reason } = stateOf(shown);
-    const isRenamed = renamed(node);
+  // One command for all: each takes slurmctld's locks, and a whole rack may have left.
+  const listOf = (nodes: readonly Known[]) => nodes.map(({ name }) => name).join();
+  const lines = (await ask('scontrol', '--oneliner', 'show', 'node', listOf(departed)))?.split('\n') ?? [];
+  const shown = new Map(lines.map((line) => [/^NodeName=(\S+)/.exec(line)?.[1], line]));
+  const [deleted, drained]: [Known[], Known[]] = [[], []];
+  for (const node of departed.filter(({ name }) => shown.has(name))) {
+    const { flags, reason } = stateOf(shown.get(node.name) ?? '');
     // A last sign of life may have come after it left.
     const isGone = flags.includes('DOWN') || (flags.includes('DRAIN') && reason === LEFT);
-    if (!needed.has(name) && (isGone || isRenamed)) await ask('scontrol', 'delete', `nodename=${name}`);
-    else if (isRenamed && !flags.includes('DRAIN'))
-      await ask('scontrol', 'update', `nodename=${name}`, 'state=drain', `reason=${LEFT}`);
+    if (!needed.has(node.name) && (isGone || renamed(node))) deleted.push(node);
+    else if (renamed(node) && !flags.includes('DRAIN')) drained.push(node);
   }
+  if (deleted.length > 0) await ask('scontrol', 'delete', `nodename=${listOf(deleted)}`);
+  if (drained.length > 0)
+    await ask('scontrol', 'update', `nodename=${listOf(drained)}`, 'state=drain', `reason=${LEFT}`);
 }
 
 /**
