@@ -22,11 +22,17 @@ interface Driver extends Controller {
 const LOOK_MS = 10_000;
 /** Of the report of a node that neither votes nor has a turn. */
 const FRESH_MS = 60_000;
+/**
+ * Between two looks, for each node: a look asks the voters and all nodes in turn, and what it writes wakes every node. So
+ * the news of many nodes becomes one look, at most 2 s later.
+ */
+const [APART_MS, MOST_APART_MS] = [5, 2_000];
 
 export function createDriver(context: ServiceContext, reportOf: Question<Report>): Driver {
   const known = new Map<string, { readonly report: Report; readonly atMs: number }>();
   let isWoken = false;
   let nudge = (): void => {};
+  let nextLookMs = Number.NEGATIVE_INFINITY;
 
   const recent = (upgrade: Upgrade): Question<Report> => {
     const decisive = [
@@ -55,15 +61,19 @@ export function createDriver(context: ServiceContext, reportOf: Question<Report>
       isWoken = true;
       nudge();
     },
-    async reconcile(view) {
+    async reconcile(view, signal) {
       nudge = view.nudge;
+      const earlyMs = nextLookMs - clock.monotonicMs();
+      if (earlyMs > 0) await clock.pause(earlyMs, signal);
       const current = upgradeIn(view);
       if (current === undefined) return {};
       const { upgrade, revision } = current;
       if (upgrade.state !== 'running' && upgrade.restarting.length === 0 && !isWoken) return {};
       isWoken = false;
       if (view.get('consensus')?.leader !== ownCardOf(view)?.id) return { againMs: LOOK_MS };
-      const { next } = planOrder(current, await surveyCluster(context, recent(upgrade)));
+      const cluster = await surveyCluster(context, recent(upgrade));
+      nextLookMs = clock.monotonicMs() + Math.min(MOST_APART_MS, cluster.nodes.length * APART_MS);
+      const { next } = planOrder(current, cluster);
       const isWritten =
         !isDeepStrictEqual(next, upgrade) &&
         (await createKeep(context.etcd)(UPGRADE, next, revision).catch((error) => expected(error, 'etcd.')));

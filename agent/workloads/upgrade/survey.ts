@@ -63,11 +63,12 @@ export async function surveyCluster(
     get('registry')?.timers?.turn !== undefined && 'the voters to change their timers',
     voters.length > 1 && learners.length + joining.length > 0 && 'a new voter to catch up',
   ];
+  const servers = serversIn(context);
   return {
     otherChange: changes.find((it) => it !== false),
     nodes: members.map(({ id, name, status }) => ({
       ...{ id, name, isAlive: status === 'alive', isLeader: id === leader, report: reports.get(id) },
-      hasSeat: serversIn(context).includes(id),
+      hasSeat: servers.includes(id),
       place: voters.includes(id) ? 'voter' : [...learners, ...joining].includes(id) ? 'learner' : 'client',
     })),
   };
