@@ -52,6 +52,8 @@ export const cardSchema = z.object({
   bootedAt: z.int().optional().catch(undefined),
   /** Its agent can be a core node or a worker of a closed cluster. */
   knowsCore: z.literal(true).optional().catch(undefined),
+  /** Its agent reads and relays `KEYS.quietAck`. */
+  knowsQuietAcks: z.literal(true).optional().catch(undefined),
   /** Absent without an sshd. */
   hostKey: hostKey.optional().catch(undefined),
 });

@@ -4,6 +4,8 @@ export const PREFIX = '/clusteros/v1/';
 export const STATES = '/clusteros/replica/v1/';
 /** The cluster's settings. Not below the prefix either: they can exceed the size of a value there. */
 const SETTINGS = '/clusteros/settings/v1/';
+/** Acknowledgements of a key rotation. Below the prefix, each node's would be sent to every node. */
+export const QUIET_ACKS = '/clusteros/acks/v1/';
 
 export const KEYS = {
   node: (id: string) => `${PREFIX}nodes/${id}`,
@@ -26,7 +28,10 @@ export const KEYS = {
   lockOut: `${PREFIX}admission/lock-out`,
   /** The core secret behind a new cluster key, sealed for a member of etcd. */
   sealedSecret: (fingerprint: string, id: string) => `${PREFIX}core-sealed/${fingerprint}/${id}`,
+  rotation: `${PREFIX}rotation`,
+  /** Where older agents write and read acknowledgements. */
   rotationAck: (id: string) => `${PREFIX}rotation-acks/${id}`,
+  quietAck: (id: string) => `${QUIET_ACKS}${id}`,
   /** Bound to a lease: a machine with an old seed asks to join. */
   waiting: (id: string) => `${PREFIX}waiting/${id}`,
   /** The step that the cluster agreed on. */

@@ -86,7 +86,13 @@ async function changing(t: TestContext) {
     id,
     meshKey: wireguardKeys(seed).publicKey.toString('base64'),
   }));
-  await beginRotation(etcd, recipients, OLD, (bytes) => Buffer.alloc(bytes, 3), new Date(0));
+  const { rotation } = await beginRotation(
+    etcd,
+    recipients,
+    OLD,
+    (bytes) => Buffer.alloc(bytes, 3),
+    new Date(0),
+  );
   let nowMs = 0;
   const said: string[] = [];
   const keys = await createKeyHolder(paths.state, () => new Date());
@@ -115,7 +121,7 @@ async function changing(t: TestContext) {
     nowMs = atMs;
     return controller.reconcile(view, t.signal);
   };
-  const acknowledged = async () => (await readAcks(etcd)).get(self.id)?.phase;
+  const acknowledged = async () => (await readAcks(etcd, rotation.id)).get(self.id)?.phase;
   return { keys, values, said, other, pass, acknowledged };
 }
 

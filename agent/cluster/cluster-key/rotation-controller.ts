@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AgentError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { firstFew } from '../../base/terminal/table.ts';
 import type { ClusterKey } from '../../node/identity/key-uses.ts';
 import { fingerprint, wireguardKeys } from '../../node/identity/keys.ts';
 import { shownCard } from '../discovery/card.ts';
@@ -27,8 +28,11 @@ interface RotationDeps {
   readonly seen: (rotation: Rotation) => void;
 }
 
-/** Read any member's copy this often, and the disk as well. */
-const IDLE_MS = 5_000;
+/** The disk is read this often; so is the record during a rotation, or without a registry. */
+const LOOK_MS = 5_000;
+/** Otherwise the registry tells of a new record. */
+const IDLE_MS = 120_000;
+/** For the driver, and for a node that waits for its own services. */
 const ACTIVE_MS = 1_000;
 /** The rotation waits for nodes that were alive a moment ago: a restarting engine is not gone. */
 const ALIVE_MS = 30_000;
@@ -39,11 +43,11 @@ export function rotationController(deps: RotationDeps): Controller {
   const { etcd, keys, now } = deps;
   const seenMs = new Map<string, number>();
   let active = false;
-  let lookMs = Number.NEGATIVE_INFINITY;
-  let told = '';
-  let wait = { mark: '', sinceMs: 0 };
-
-  const idleMs = () => IDLE_MS * (0.8 + 0.4 * deps.random());
+  let loadedMs = Number.NEGATIVE_INFINITY;
+  /** Until then, or until these differ, this node has nothing to ask of etcd. */
+  let rest: { readonly untilMs: number; readonly known: unknown } | undefined;
+  const tell = createTeller(deps.events);
+  const stuck = createStuckWatch();
 
   async function pass(view: View, self: { id: string; seed: Buffer }, nowMs: number): Promise<PassResult> {
     const consensus = view.get('consensus');
@@ -60,6 +64,7 @@ export function rotationController(deps: RotationDeps): Controller {
         meshPrivateKey: wireguardKeys(self.seed).privateKey,
         isVoter: consensus?.voters.includes(self.id) ?? false,
         drives: consensus?.leader === self.id,
+        isQuiet: votersKnowQuietAcks(view, self.id),
       },
       {
         alive: [...new Set([self.id, ...alive])].filter((id) => !evicted.has(id)),
@@ -70,26 +75,6 @@ export function rotationController(deps: RotationDeps): Controller {
     );
   }
 
-  function tell(rotation: Rotation | undefined): void {
-    const mark = rotation === undefined ? '' : `${rotation.id} ${rotation.phase}`;
-    if (mark === told || rotation === undefined) return;
-    told = mark;
-    const { phase, oldFingerprint, newFingerprint } = rotation;
-    deps.events.record({
-      kind: phase === 'done' ? 'key.rotated' : 'key.rotation',
-      summary: `rotating the cluster key from ${oldFingerprint} to ${newFingerprint}: ${WORDS[phase]}`,
-      details: { phase, from: oldFingerprint, to: newFingerprint },
-    });
-  }
-
-  function stuck(view: View, { rotation, waitsFor }: PassResult, nowMs: number): FoundCondition[] {
-    const mark = waitsFor === undefined ? '' : `${rotation?.phase} ${rotation?.turn} ${waitsFor.reason}`;
-    if (mark !== wait.mark) wait = { mark, sinceMs: nowMs };
-    if (waitsFor === undefined || nowMs - wait.sinceMs < STUCK_MS) return [];
-    const names = waitsFor.nodes.map((id) => nameOf(view, id)).join(', ');
-    return [stuckCondition(rotation, names, waitsFor.reason)];
-  }
-
   return {
     name: 'rotation',
     inputs: ['facts', 'clusterKey', 'gossip', 'consensus', 'registry'],
@@ -97,21 +82,36 @@ export function rotationController(deps: RotationDeps): Controller {
     async reconcile(view): Promise<Outcome> {
       const nowMs = now();
       const identity = view.get('facts')?.identity;
-      for (const { id, status } of view.get('gossip')?.members ?? []) {
+      if (!identity || identity instanceof AgentError) return {};
+      const consensus = view.get('consensus');
+      // Only a voter can come to drive.
+      for (const { id, status } of (consensus?.voters.includes(identity.id) && view.get('gossip')?.members) ||
+        []) {
         if (status === 'alive') seenMs.set(id, nowMs);
       }
-      if (!identity || identity instanceof AgentError) return {};
-      const held = active || nowMs >= lookMs ? await keys.load() : keys.now();
-      const consensus = view.get('consensus');
+      const loads = nowMs - loadedMs >= LOOK_MS - ACTIVE_MS;
+      if (loads) loadedMs = nowMs;
+      const held = loads ? await keys.load() : keys.now();
       if (held === undefined || consensus?.genesis === undefined || consensus.endpoints.length === 0) {
-        return { againMs: IDLE_MS };
+        return { againMs: LOOK_MS };
       }
-      if (!active && nowMs < lookMs) return { againMs: lookMs - nowMs };
+      const registry = view.get('registry');
+      const drives = consensus.leader === identity.id;
+      const known = { held, drives, stamp: registry?.rotationStamp };
+      if (rest !== undefined && nowMs < rest.untilMs && isDeepStrictEqual(rest.known, known))
+        return { againMs: LOOK_MS };
+      rest = undefined;
+      // A little less, so that the rest is over when the pass comes.
+      const restFor = (ms: number): Outcome => {
+        rest = { known, untilMs: nowMs + ms * (0.6 + 0.2 * deps.random()) };
+        return { againMs: LOOK_MS };
+      };
       try {
         if (!active) {
-          lookMs = nowMs + idleMs();
-          active = isOn((await readRotation(etcd, { serializable: true }))?.rotation, held);
-          if (!active) return { againMs: lookMs - nowMs };
+          const stored = await readRotation(etcd, { serializable: true });
+          active = isOn(stored?.rotation, held);
+          // The member that answered may be behind the one that is watched.
+          if (!active) return restFor(registry && stored?.revision === known.stamp ? IDLE_MS : LOOK_MS);
         }
         const result = await pass(view, identity, nowMs);
         tell(result.rotation);
@@ -119,16 +119,52 @@ export function rotationController(deps: RotationDeps): Controller {
         const after = keys.now();
         active = result.moved || (after !== undefined && isOn(result.rotation, after));
         const conditions = stuck(view, result, nowMs);
-        return { conditions, againMs: result.moved ? 0 : active ? ACTIVE_MS : idleMs() };
+        if (result.moved) return { conditions, againMs: 0 };
+        const waitsForRecord = registry !== undefined && !drives && result.waitsFor === undefined;
+        return !active || waitsForRecord ? restFor(LOOK_MS) : { conditions, againMs: ACTIVE_MS };
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
         deps.log.debug('key rotation could not continue', { reason: error.message });
+        if (!active) return restFor(LOOK_MS);
         const waitsFor = { nodes: [], reason: `etcd does not answer: ${error.message}` };
-        const result = { rotation: undefined, moved: false, waitsFor };
-        if (!active) return { againMs: idleMs() };
-        return { conditions: stuck(view, result, nowMs), againMs: ACTIVE_MS };
+        const conditions = stuck(view, { rotation: undefined, moved: false, waitsFor }, nowMs);
+        return { conditions, againMs: ACTIVE_MS };
       }
     },
+  };
+}
+
+/** Any voter may come to drive, and each relays for workers. Pure. */
+function votersKnowQuietAcks(view: View, self: string): boolean {
+  const { voters = [] } = view.get('consensus') ?? {};
+  const cards = view.get('cards') ?? [];
+  return voters.every((id) => id === self || cards.find(({ card }) => card.id === id)?.card.knowsQuietAcks);
+}
+
+/** Records each phase once. */
+function createTeller(events: RotationDeps['events']): (rotation: Rotation | undefined) => void {
+  let told = '';
+  return (rotation) => {
+    if (rotation === undefined || told === `${rotation.id} ${rotation.phase}`) return;
+    const { id, phase, oldFingerprint, newFingerprint } = rotation;
+    told = `${id} ${phase}`;
+    events.record({
+      kind: phase === 'done' ? 'key.rotated' : 'key.rotation',
+      summary: `rotating the cluster key from ${oldFingerprint} to ${newFingerprint}: ${WORDS[phase]}`,
+      details: { phase, from: oldFingerprint, to: newFingerprint },
+    });
+  };
+}
+
+/** Reports a wait that has lasted. */
+function createStuckWatch(): (view: View, result: PassResult, nowMs: number) => FoundCondition[] {
+  let wait = { mark: '', sinceMs: 0 };
+  return (view, { rotation, waitsFor }, nowMs) => {
+    const mark = waitsFor === undefined ? '' : `${rotation?.phase} ${rotation?.turn} ${waitsFor.reason}`;
+    if (mark !== wait.mark) wait = { mark, sinceMs: nowMs };
+    if (waitsFor === undefined || nowMs - wait.sinceMs < STUCK_MS) return [];
+    const names = firstFew(waitsFor.nodes.map((id) => nameOf(view, id)));
+    return [stuckCondition(rotation, names, waitsFor.reason)];
   };
 }
 

@@ -1,3 +1,4 @@
+import { KEYS } from '../../base/records/keys.ts';
 import type { ClusterKey, NextKey, RotationMark } from '../../node/identity/key-uses.ts';
 import {
   type DriverSituation,
@@ -11,6 +12,7 @@ import {
   acknowledge,
   moveRotation,
   type RotationEtcd,
+  readAck,
   readAcks,
   readRecipients,
   readRotation,
@@ -41,6 +43,8 @@ interface RotationSelf {
   readonly isVoter: boolean;
   /** The Raft leader is on this node: its agent drives. */
   readonly drives: boolean;
+  /** Every voter reads `KEYS.quietAck`. When that changes, the node acknowledges again in the other place. */
+  readonly isQuiet?: boolean;
 }
 
 type RotationSituation = Pick<DriverSituation, 'alive' | 'voters' | 'quorum' | 'timersChange'>;
@@ -67,13 +71,12 @@ export async function rotationPass(
   const stored = await readRotation(etcd);
   const held = await hooks.store.load();
   if (held === undefined) return { rotation: stored?.rotation, moved: false };
-  const acks = stored === undefined ? new Map<string, never>() : await readAcks(etcd);
   const step = follow(stored?.rotation, {
     self: self.id,
     isVoter: self.isVoter,
     held,
     heldFingerprint: hooks.fingerprint(held.current),
-    ack: acks.get(self.id),
+    ack: stored && (await readAck(etcd, ackKeyOf(self))),
   } satisfies FollowerSituation);
   const followed = await takeStep(step, stored?.rotation, etcd, hooks, self, held);
   const rotation = stored?.rotation;
@@ -83,6 +86,7 @@ export async function rotationPass(
   if (stored === undefined || rotation === undefined || followed === 'moved' || !self.drives) {
     return { rotation, moved: followed === 'moved', waitsFor };
   }
+  const acks = await readAcks(etcd, rotation.id);
   const recipients = await readRecipients(etcd, rotation.id);
   const alive = situation.alive.filter((id) => recipients.has(id));
   const next = drive(rotation, { ...situation, alive, self: self.id, acks });
@@ -91,6 +95,10 @@ export async function rotationPass(
   if (next.step === 'turn') return { rotation, moved: await moveRotation(etcd, stored, { turn: next.node }) };
   if (next.step === 'none') return { rotation, moved: false, waitsFor };
   return { rotation, moved: false, waitsFor: waitsFor ?? { nodes: next.missing, reason: next.reason } };
+}
+
+function ackKeyOf({ id, isQuiet }: RotationSelf): string {
+  return isQuiet ? KEYS.quietAck(id) : KEYS.rotationAck(id);
 }
 
 type Followed = 'moved' | 'nothing' | 'no-copy' | 'not-applied';
@@ -126,7 +134,7 @@ async function takeStep(
   }
   if (step.step === 'acknowledge') {
     if (!(await apply(held))) return 'not-applied';
-    await acknowledge(etcd, self.id, rotation.id, step.phase);
+    await acknowledge(etcd, ackKeyOf(self), rotation.id, step.phase);
     return 'moved';
   }
   if (held.next === undefined) return 'nothing';

@@ -5,13 +5,15 @@ import { keyOfSecret } from '../../node/identity/core-secret.ts';
 import type { Phase } from '../../node/identity/key-uses.ts';
 import { fingerprint } from '../../node/identity/keys.ts';
 import { END_TOKENS, endedTokens } from '../admission/token-store.ts';
-import type { EtcdClient } from '../etcd/types.ts';
-import { type Ack, ackSchema, type Rotation, rotationSchema } from './rotation.ts';
+import type { EtcdClient, Op } from '../etcd/types.ts';
+import { type Ack, ackSchema, hasReached, type Rotation, rotationSchema } from './rotation.ts';
 import { openSealed, seal } from './seal.ts';
 
-const ROTATION_KEY = `${PREFIX}rotation`;
-const ACKS = KEYS.rotationAck('');
+const ROTATION_KEY = KEYS.rotation;
+const ACKS = [KEYS.rotationAck(''), KEYS.quietAck('')];
 const SEALED = `${PREFIX}rotation-sealed/`;
+/** Each write wakes every node. etcd takes 128 operations in a transaction. */
+const SEALED_AT_ONCE = 100;
 
 export type RotationEtcd = Pick<EtcdClient, 'range' | 'put' | 'delete' | 'txn'>;
 
@@ -84,7 +86,10 @@ export async function beginRotation(
     newFingerprint: fingerprint(newKey),
     startedAt: now.toISOString(),
   };
-  for (const recipient of recipients) await addRecipient(etcd, rotation.id, recipient, newKey, random(32));
+  for (let from = 0; from < recipients.length; from += SEALED_AT_ONCE) {
+    const some = recipients.slice(from, from + SEALED_AT_ONCE);
+    await etcd.txn({ compare: [], success: some.map((it) => copyFor(it, rotation.id, newKey, random(32))) });
+  }
   const keepers = recipients.filter(({ id }) => core?.includes(id));
   if (core !== undefined && keepers.length === 0) throw noKeeper();
   for (const { id, meshKey } of keepers) {
@@ -96,7 +101,7 @@ export async function beginRotation(
     success: [
       ...END_TOKENS,
       { kind: 'put', key: ROTATION_KEY, value: JSON.stringify(rotation) },
-      { kind: 'delete', key: ACKS, prefix: true },
+      ...ACKS.map((key): Op => ({ kind: 'delete', key, prefix: true })),
     ],
   });
   if (!succeeded) {
@@ -138,11 +143,17 @@ export async function takeSealed(
 export async function addRecipient(
   etcd: Pick<RotationEtcd, 'put'>,
   rotation: string,
-  { id, meshKey }: Recipient,
+  recipient: Recipient,
   key: Buffer,
   ephemeral: Buffer,
 ): Promise<void> {
-  await etcd.put(sealedKey(rotation, id), seal(key, Buffer.from(meshKey, 'base64'), rotation, ephemeral));
+  const copy = copyFor(recipient, rotation, key, ephemeral);
+  await etcd.put(copy.key, copy.value);
+}
+
+function copyFor({ id, meshKey }: Recipient, rotation: string, key: Buffer, ephemeral: Buffer) {
+  const value = seal(key, Buffer.from(meshKey, 'base64'), rotation, ephemeral);
+  return { kind: 'put', key: sealedKey(rotation, id), value } as const;
 }
 
 /** The new key in a sealed copy; undefined when it is not ours or not that key. Never throws. Pure. */
@@ -174,23 +185,33 @@ export async function readRecipients(
   return new Set(kvs.map(({ key }) => key.slice(prefix.length)));
 }
 
-export async function readAcks(etcd: Pick<RotationEtcd, 'range'>): Promise<ReadonlyMap<string, Ack>> {
-  const { kvs } = await etcd.range(ACKS, { prefix: true });
-  return new Map(
-    kvs.flatMap(({ key, value }) => {
-      const ack = parseValue(ackSchema, value);
-      return ack === undefined ? [] : [[key.slice(ACKS.length), ack] as const];
-    }),
-  );
+/** How far each node has come in a rotation, wherever it has said so. */
+export async function readAcks(
+  etcd: Pick<RotationEtcd, 'range'>,
+  rotation: string,
+): Promise<ReadonlyMap<string, Ack>> {
+  const acks = new Map<string, Ack>();
+  for (const prefix of ACKS) {
+    for (const { key, value } of (await etcd.range(prefix, { prefix: true })).kvs) {
+      const [id, ack] = [key.slice(prefix.length), parseValue(ackSchema, value)];
+      if (ack?.rotation === rotation && !hasReached(acks.get(id), rotation, ack.phase)) acks.set(id, ack);
+    }
+  }
+  return acks;
+}
+
+export async function readAck(etcd: Pick<RotationEtcd, 'range'>, ackKey: string): Promise<Ack | undefined> {
+  const [kv] = (await etcd.range(ackKey)).kvs;
+  return kv && parseValue(ackSchema, kv.value);
 }
 
 export async function acknowledge(
   etcd: Pick<RotationEtcd, 'put'>,
-  self: string,
+  ackKey: string,
   rotation: string,
   phase: Phase,
 ): Promise<void> {
-  await etcd.put(`${ACKS}${self}`, JSON.stringify({ rotation, phase }));
+  await etcd.put(ackKey, JSON.stringify({ rotation, phase }));
 }
 
 /** @returns false when another driver was first */

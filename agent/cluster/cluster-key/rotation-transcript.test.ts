@@ -69,7 +69,7 @@ async function transcript(): Promise<string> {
         { alive: ALL, voters: VOTERS.map(idOf), quorum: true, timersChange: false },
       );
       if (moved) quiet = 0;
-      const acknowledged = (await readAcks(etcd)).get(idOf(name))?.phase;
+      const acknowledged = (await readAcks(etcd, rotation?.id ?? '')).get(idOf(name))?.phase;
       const line = `  ${name} acknowledges ${acknowledged}`;
       if (acknowledged !== undefined && !acks.has(line)) lines.push(line);
       acks.add(line);

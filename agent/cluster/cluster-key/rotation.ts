@@ -113,7 +113,7 @@ function wait(missing: readonly string[], reason: string): DriverStep {
 }
 
 /** Has the node acknowledged this phase or a later one? Pure. */
-function hasReached(ack: Ack | undefined, rotation: string, phase: Phase): boolean {
+export function hasReached(ack: Ack | undefined, rotation: string, phase: Phase): boolean {
   return ack?.rotation === rotation && PHASES.indexOf(ack.phase) >= PHASES.indexOf(phase);
 }
 

@@ -7,7 +7,7 @@ import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import { count } from '../../base/plural.ts';
 import type { Genesis } from '../../base/records/card.ts';
-import { PREFIX } from '../../base/records/keys.ts';
+import { PREFIX, QUIET_ACKS } from '../../base/records/keys.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
@@ -182,8 +182,8 @@ export function lostSince(
   const keys = before.kvs
     .filter(({ modRevision }) => BigInt(modRevision) > BigInt(revision))
     .map(({ key }) => key);
-  const own = keys.filter((key) => key.startsWith(PREFIX)).length;
-  const others = keys.filter((key) => !key.startsWith(PREFIX));
+  const others = keys.filter((key) => !key.startsWith(PREFIX) && !key.startsWith(QUIET_ACKS));
+  const own = keys.length - others.length;
   const shown = others.slice(0, MOST_SHOWN).map((key) => JSON.stringify(key.slice(0, 80)));
   const more = others.length > shown.length ? `, and ${others.length - shown.length} more` : '';
   return [

@@ -119,6 +119,7 @@ export function ownCardController(deps: OwnCardDeps): Controller {
         genesis: view.get('consensus')?.genesis,
         bootedAt: steadyBootedAt(last?.bootedAt, bootedAtMs()),
         knowsCore: true,
+        knowsQuietAcks: true,
         hostKey: await readHostKey(deps.hostKeyFile),
       };
       const before = last?.id === identity.id ? last : undefined;

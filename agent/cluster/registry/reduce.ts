@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import type { LabelChanges } from '../../base/config/labels.ts';
-import { PREFIX } from '../../base/records/keys.ts';
+import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import {
   accountName,
   accountRecord,
@@ -61,6 +61,7 @@ export function registryOf(entries: Iterable<Entry>): Reduced {
   const ignored: string[] = [];
   const readers = readersInto(found);
   for (const entry of entries) {
+    if (entry.key === KEYS.rotation) found.rotationStamp = entry.modRevision;
     const [, kind = '', name = ''] = /^([a-z]+)\/(.+)$/s.exec(withoutPrefix(entry.key)) ?? [];
     // Kinds that we do not know are another version's or another part's.
     const read = Object.hasOwn(readers, kind) ? readers[kind] : undefined;
@@ -88,6 +89,7 @@ interface Found {
   readonly first: string[];
   readonly waiting: Waiting[];
   admission?: Registry['admission'] | undefined;
+  rotationStamp?: string;
   locksOut?: true;
   settingsStamp?: string;
   membersStamp?: number;
@@ -228,6 +230,7 @@ function sorted(found: Found): Registry {
       ? {}
       : { evictedNames: Object.fromEntries(evictedNames.sort(by(([id]) => id))) }),
     tokens: tokens.sort(by(({ id }) => id)),
+    ...(found.rotationStamp && { rotationStamp: found.rotationStamp }),
     ...(admission && { admission }),
     ...(settingsStamp && { settingsStamp }),
     ...(membersStamp && { membersStamp }),

@@ -34,6 +34,8 @@ export interface Registry {
   readonly settingsStamp?: string;
   /** Differs after a change of etcd's members or leader, and after a node has asked for one. */
   readonly membersStamp?: number;
+  /** etcd's revision of the record of the last key rotation. */
+  readonly rotationStamp?: string;
   /** Absent before the first one. */
   readonly accounts?: Accounts;
   /** Absent before the first report. */

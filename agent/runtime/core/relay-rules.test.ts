@@ -31,7 +31,7 @@ test('a worker registers, changes its address and name, and takes a name from a 
 });
 
 test('a worker writes and deletes its own records, and no others', () => {
-  const own = [KEYS.node, KEYS.timersOf, KEYS.rotationAck, KEYS.leaving];
+  const own = [KEYS.node, KEYS.timersOf, KEYS.rotationAck, KEYS.quietAck, KEYS.leaving];
   const others = [
     ...own.map((key) => key(living)),
     ...[

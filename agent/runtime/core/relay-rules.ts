@@ -128,7 +128,9 @@ function mayWrite(worker: Worker, { compare, success }: Txn): boolean {
     compare.find((it) => decode(it.key) === key && it.target === target);
   const ownerOf = (key: string) => decode(required(key, 'VALUE')?.value ?? '');
   const isFree = (key: string) => required(key, 'CREATE')?.create_revision === '0';
-  const own = [KEYS.node(id), KEYS.timersOf(id), KEYS.rotationAck(id), KEYS.leaving(id), wishKey('lost', id)];
+  const own = [KEYS.node, KEYS.timersOf, KEYS.rotationAck, KEYS.quietAck, KEYS.leaving]
+    .map((keyOf) => keyOf(id))
+    .concat(wishKey('lost', id));
   const [name, address] = [KEYS.name(worker.name), KEYS.address(worker.address)];
   // A machine that was installed again takes its name from its former identity.
   const former = ownerOf(name) !== '' && !worker.isAlive(ownerOf(name)) ? ownerOf(name) : undefined;

@@ -1,7 +1,7 @@
 /** The changes that fit the records of a backup to other machines. Keys that are not named here stay. Pure. */
 import { VOLUME } from '../../../base/config/home.ts';
 import { STORAGE } from '../../../base/config/storage.ts';
-import { KEYS, PREFIX, STATES } from '../../../base/records/keys.ts';
+import { KEYS, PREFIX, QUIET_ACKS, STATES } from '../../../base/records/keys.ts';
 import { parseValue } from '../../../base/records/records.ts';
 import type { Op } from '../../../cluster/etcd/types.ts';
 import { epochFrom } from '../../../runtime/replica/position.ts';
@@ -41,7 +41,7 @@ export function rewriteFor(
   const homeBackups = parseValue(progressSchema, values.get(KEYS.kept('backup-homes')) ?? '');
   const { nextAccountId = 0 } = site;
   return [
-    ...[...OF_MACHINES.map((name) => PREFIX + name), STATES].map(
+    ...[...OF_MACHINES.map((name) => PREFIX + name), STATES, QUIET_ACKS].map(
       (key): Op => ({ kind: 'delete', key, prefix: true }),
     ),
     // Monitors of the storage that have survived publish its records again.
