@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import * as path from 'node:path';
 import { clock, run } from '../build/host.ts';
 import { testEngine } from '../test/docker/engine.ts';
-import { cli, testImage } from '../test/images.ts';
+import type * as Images from '../test/images.ts';
 
 const NODES = 5;
 const NAME = 'cosfirst';
@@ -16,7 +16,8 @@ export interface FirstJob {
 }
 
 /** Five nodes by the operator's own command, and srun on all of them as soon as SLURM takes it. */
-export async function measureFirstJob(): Promise<FirstJob> {
+export async function measureFirstJob(sources: string): Promise<FirstJob> {
+  const { cli, testImage }: typeof Images = await import(`${sources}/test/images.ts`);
   const { image } = await testImage('debian-13', 'docker');
   const engine = await testEngine();
   // No cluster.yaml there, and the state of the cluster goes with it.
@@ -28,6 +29,8 @@ export async function measureFirstJob(): Promise<FirstJob> {
     // Loading the image is no part of either.
     const loaded = await run(['docker', 'load', '--quiet', '--input', image], { env, timeoutMs: LIMIT_MS });
     const tag = /Loaded image: (\S+)/.exec(loaded.stdout)?.[1] ?? image;
+    // Or its writes would be the first that the nodes wait for.
+    await run(['sync'], { timeoutMs: LIMIT_MS });
     const startMs = clock.monotonicMs();
     await cluster('up', '--nodes', `${NODES}`, '--image', tag, '--subnet', '10.99.0.0/16');
     const clusterMs = clock.monotonicMs() - startMs;
