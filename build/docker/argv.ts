@@ -12,12 +12,7 @@ import {
   TMPFS,
 } from './spec.ts';
 
-/** What creates and starts a node, in order. */
-export function nodeCommands(cluster: QuickCluster, node: NodeSpec): string[][] {
-  return [...mountsOf(cluster, node).map(({ name }) => volumeArgv(cluster, name)), runArgv(cluster, node)];
-}
-
-/** The container of a node. Never --privileged: a host may lack a capability, and it is too much. */
+/** Creates and starts a node, with the volumes that it lacks. Never --privileged: a host may lack a capability, and it is too much. */
 export function runArgv(cluster: QuickCluster, node: NodeSpec): string[] {
   return ['run', '--detach', ...containerWords(cluster, node, mountsOf(cluster, node))];
 }
@@ -35,7 +30,10 @@ export function containerWords(
     ...flagsOfRights(cluster),
     ...TMPFS.flatMap((place) => ['--tmpfs', place]),
     ...['--volume', `${cluster.seed}:${SEED_PLACE}:ro`],
-    ...mounts.flatMap(({ name, place }) => ['--volume', `${name}:${place}`]),
+    ...mounts.flatMap(({ name, place }) => [
+      '--mount',
+      `source=${name},target=${place},volume-label=${LABELS.cluster}=${cluster.name}`,
+    ]),
     ...Object.entries(node.environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]),
     cluster.image,
   ];

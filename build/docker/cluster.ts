@@ -2,7 +2,7 @@
 import { OperatorError } from '../errors.ts';
 import { clock } from '../host.ts';
 import { type AgentStatus, agentStatus, lacking, lackingPods, lackOf } from './agents.ts';
-import { networkArgv, nodeCommands } from './argv.ts';
+import { networkArgv, runArgv } from './argv.ts';
 import type { Engine } from './engine.ts';
 import { type Made, withKept } from './existing.ts';
 import { adviceFor, differentKeys } from './not-whole.ts';
@@ -134,7 +134,7 @@ export async function bringUp(
       // A container that was created but could not be started is there all the same.
       const before = await engine.try(['container', 'inspect', node.container]);
       if (before.exitCode !== 0) undo.unshift(['rm', '--force', '--volumes', node.container]);
-      for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
+      await engine.run(runArgv(cluster, node));
       return `${node.name}: started, ${node.address}`;
     };
     const missing = nodesOf(cluster).filter(({ name }) => present.get(name)?.state !== 'running');
@@ -169,7 +169,7 @@ export async function recreate(
     if (node === undefined) continue;
     await engine.run(['stop', made.container]);
     await engine.run(['rm', made.container]);
-    for (const argv of nodeCommands(own, node)) await engine.run(argv);
+    await engine.run(runArgv(own, node));
     say(`${node.name}: started in a new container`);
   }
 }

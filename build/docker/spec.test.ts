@@ -54,8 +54,7 @@ test('a container has minimal privileges, and only the seed from the host', () =
   assert.doesNotMatch(line, /privileged|--pid|--ipc|--net(work)? host|seccomp=unconfined|sys\/fs\/cgroup/);
   assert.match(line, /--cap-drop ALL /);
   assert.match(line, /--cgroupns private /);
-  const volumes = argv.filter((_, index) => argv[index - 1] === '--volume');
-  assert.deepEqual(volumes, [
+  assert.deepEqual(volumesIn(argv), [
     '/state/seed:/run/clusteros/seed:ro',
     'lab-node1:/var/lib/clusteros',
     'lab-node1.userdb:/etc/userdb',
@@ -112,7 +111,7 @@ function assertAlike(cluster: QuickCluster): void {
     assert.deepEqual(service.security_opt, after('--security-opt'));
     assert.deepEqual(service.devices, after('--device'));
     assert.deepEqual(service.tmpfs, after('--tmpfs'));
-    assert.deepEqual(service.volumes, after('--volume'));
+    assert.deepEqual(service.volumes, volumesIn(argv));
     assert.deepEqual([service.networks.mesh.ipv4_address], after('--ip'));
     assert.deepEqual([service.hostname], after('--hostname'));
     assert.equal(service.image, argv.at(-1));
@@ -120,4 +119,11 @@ function assertAlike(cluster: QuickCluster): void {
   }
   assert.equal(networks.mesh.ipam.config[0].subnet, '10.90.0.0/16');
   assert.ok(networkArgv(cluster).includes(networks.mesh.name));
+}
+
+/** In the short form; one that is created without the cluster's label keeps its long one. */
+function volumesIn(argv) {
+  return argv
+    .filter((_, index) => ['--volume', '--mount'].includes(argv[index - 1]))
+    .map((word) => word.replace(/^source=(.+),target=(.+),volume-label=org.clusteros.cluster=lab$/, '$1:$2'));
 }

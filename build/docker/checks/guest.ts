@@ -1,6 +1,6 @@
 /** A container beside the nodes of a quick cluster, for as long as a check needs it. */
 
-import { nodeCommands, volumeArgv } from '../argv.ts';
+import { runArgv, volumeArgv } from '../argv.ts';
 import type { RunningNode } from '../cluster.ts';
 import { optionalDevices } from '../devices.ts';
 import {
@@ -56,7 +56,7 @@ export async function withGuest<T>(
   await remove();
   try {
     if (!options.hasSeed) await engine.run(volumeArgv(cluster, cluster.seed));
-    for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
+    await engine.run(runArgv(cluster, node));
     return await work(guest);
   } finally {
     await before(guest).finally(remove);

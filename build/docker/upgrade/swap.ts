@@ -7,7 +7,7 @@ import { SHARED_HOMES } from '../../../agent/base/config/home.ts';
 import { AGENT_STATE, STATE_MOUNT } from '../../../image-layers/base/state.ts';
 import { STOP_SECONDS } from '../../../image-layers/roles/layer.ts';
 import { files } from '../../host.ts';
-import { containerWords, volumeArgv } from '../argv.ts';
+import { containerWords } from '../argv.ts';
 import type { Engine } from '../engine.ts';
 import type { Made } from '../existing.ts';
 import { mountsOf, nodesOf, PREVIOUS, type QuickCluster } from '../spec.ts';
@@ -42,7 +42,6 @@ export async function startSuccessor(
   const mounts = mountsOf(cluster, node).filter(
     ({ place }) => place !== SHARED_HOMES || made.mounted?.includes(place),
   );
-  for (const { name } of mounts) await engine.run(volumeArgv(cluster, name));
   await engine.run(['create', ...containerWords(cluster, node, mounts)]);
   for (const file of EARLY_FILES) {
     const copy = path.join(scratch, path.basename(file));

@@ -1,4 +1,4 @@
-import { nodeCommands } from '../../../build/docker/argv.ts';
+import { runArgv } from '../../../build/docker/argv.ts';
 import type { Engine } from '../../../build/docker/engine.ts';
 import { type NodeSpec, networkOf, type QuickCluster, volumesOf } from '../../../build/docker/spec.ts';
 import { clock, files, pasteable } from '../../../build/host.ts';
@@ -174,7 +174,7 @@ export function dockerMachine({
 
 /** Make the container, and let it run. */
 export async function startContainer(engine: Engine, cluster: QuickCluster, node: NodeSpec): Promise<void> {
-  for (const argv of nodeCommands(cluster, node)) await engine.run(argv);
+  await engine.run(runArgv(cluster, node));
 }
 
 /** Some units of a whole system may fail: what runs is for the scenario to judge. */
