@@ -96,8 +96,12 @@ function createKeeper(
         if (newest === undefined) return;
         const tree = await store.tree(newest.at);
         await folder.draft(tree, store.chunks(newest.at, tree));
+        log.info("a role's holder is late: prepared its state", {
+          role: role.name,
+          generation: newest.generation,
+        });
       } catch (error) {
-        log.debug("a role's state was not prepared", { role: role.name, reason: textOf(error) });
+        log.info("a role's state was not prepared", { role: role.name, reason: textOf(error) });
       }
     },
     async restore(fence, signal, isInUse) {

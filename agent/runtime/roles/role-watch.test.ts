@@ -48,3 +48,22 @@ test('a move is refused at once when waiting cannot help', () => {
   const may = { reason: 'this node is shutting down', endedBy: '' };
   assert.equal(target()(0, { may }).answer, may);
 });
+
+test('a role that starts last waits for the workloads of a new cluster, but not for ever', () => {
+  const facts = {
+    ...{ me: ME, leaseSeconds: 10, slack: 1, range: '10.42.0.0/16', may: true, quorum: true },
+    ...{ voters: [ME], alive: [ME], versions: {}, voterVersions: [], holders: [], moves: {} },
+    ...{ workloads: DEFAULT_SETTINGS.workloads, labels: {}, running: [], waiting: ['slurm-node'] },
+  };
+  const watch = createRoleWatch({
+    role: { name: 'page', placement: 'holder', startsLast: true },
+    ...{ clusterFacts: facts, instance: ME, client: {}, changed: () => {}, effects: () => ({}) },
+    time: { nowMs: () => 0, pause: async () => {} },
+    log: createLog({ write: () => {} }),
+  });
+  watch.see(undefined);
+  assert.equal(watch.decide(facts).againMs, 15_000);
+  assert.equal(watch.roleHold.state, 'idle');
+  watch.decide({ ...facts, waiting: [] });
+  assert.equal(watch.roleHold.state, 'taking');
+});

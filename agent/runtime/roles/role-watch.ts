@@ -22,7 +22,7 @@ import { readRole } from './watch.ts';
 /** A role that failed here is left to others for 30 s, then longer. */
 const FAULTS: RestartPolicy = { firstMs: 30_000, longestMs: 600_000, forgiveMs: 600_000 };
 const CALM_LEASE_SECONDS = 10;
-/** In a new cluster, how long a calm role leaves the processor to the start of what runs jobs. */
+/** In a new cluster, how long a role that `startsLast` waits for the workloads of this node. */
 const WORKLOADS_FIRST_MS = 15_000;
 /** How long a move waits for the workload that its role requires: slurmd waits after each move of its controller. */
 const REQUIRED_MS = 30_000;
@@ -191,9 +191,9 @@ function stateOf(
 }
 
 /** How long this node leaves a free role to better candidates. */
-function delayMs({ name, isCalm }: Role, clusterFacts: ClusterFacts, former: string | undefined): number {
+function delayMs({ name, startsLast }: Role, clusterFacts: ClusterFacts, former: string | undefined): number {
   const { me, voters, alive, workloads, holders, waiting, slack } = clusterFacts;
-  const isEarly = isCalm && former === undefined && waiting.length > 0;
+  const isEarly = startsLast && former === undefined && waiting.length > 0;
   return (
     turnMs({ role: name, me, voters, alive, former }) +
     apartMs(me, apartOf(workloads[name]), holders) +
