@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdMember } from '../etcd/types.ts';
-import { ASKED_AT_ONCE, otherEndpoints } from './endpoints.ts';
+import { ASKED_AT_ONCE, otherEndpoints, reachable } from './endpoints.ts';
 
 type Inputs = Parameters<typeof otherEndpoints>[0];
 
@@ -43,4 +43,15 @@ test('each pass queries the known voters, and only them once they answer', () =>
   }
   assert.equal(asked.size, NODES);
   assert.deepEqual(otherEndpoints(inputs, known, 'u', 0), voters.map(url));
+});
+
+test('200 nodes without a vote start at each of five voters, and a voter keeps the order', () => {
+  const members = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name }));
+  const urls = members.map(({ name }) => `https://${name}:7374`);
+  const orders = Array.from({ length: 200 }, (_, index) =>
+    reachable(urls, { self: `node${index}` }, members),
+  );
+  for (const order of orders) assert.deepEqual(order.toSorted(), urls);
+  for (const url of urls) assert.ok(orders.filter(([first]) => first === url).length >= 25, url);
+  for (const { name } of members) assert.deepEqual(reachable(urls, { self: name }, members), urls);
 });

@@ -65,13 +65,17 @@ export function addressesIn(mesh: MemberInputs['mesh']): (card: Card) => string 
   return ({ id, meshAddress }) => addresses.get(id) ?? meshAddress;
 }
 
-/** The endpoints as this node reaches them. Each worker begins at another relay, so that the voters share the load. Pure. */
+/**
+ * The endpoints as this node reaches them. Each node that is no member starts at another one, so that the voters share
+ * the watches. Pure.
+ */
 export function reachable(
   endpoints: readonly string[],
   { self, isRelayed }: Pick<MemberInputs, 'self' | 'isRelayed'>,
+  members: readonly Pick<EtcdMember, 'name'>[],
 ): readonly string[] {
-  if (!isRelayed) return endpoints;
-  const relays = endpoints.map((url) => url.replace(/:\d+$/, `:${RELAY_PORT}`));
-  const first = hash('sha256', self, 'buffer').readUInt16BE() % relays.length;
-  return [...relays.slice(first), ...relays.slice(0, first)];
+  if (!isRelayed && members.some(({ name }) => name === self)) return endpoints;
+  const urls = isRelayed ? endpoints.map((url) => url.replace(/:\d+$/, `:${RELAY_PORT}`)) : endpoints;
+  const first = hash('sha256', self, 'buffer').readUInt16BE() % urls.length;
+  return [...urls.slice(first), ...urls.slice(0, first)];
 }
