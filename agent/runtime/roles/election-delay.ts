@@ -25,17 +25,21 @@ const LAST = 'last';
  * the winner. Pure.
  */
 export function turnMs({ role, me, voters, alive, former }: Candidates): number {
-  const present = new Set([...alive, me]);
-  const order = (ids: readonly string[]) => {
-    const ranked = ids.map((id) => ({ id, rank: id === former ? LAST : rank(role, id) }));
-    return ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1)).map(({ id }) => id);
+  const rankOf = (id: string) => (id === former ? LAST : rank(role, id));
+  /** Each pass of each node asks, so the count ends where it no longer matters. */
+  const after = (fromMs: number, stepMs: number, rivals: readonly string[]): number => {
+    const own = rankOf(me);
+    let ms = fromMs;
+    for (const id of rivals) {
+      if (rankOf(id) < own) ms += stepMs;
+      if (ms >= LONGEST_MS) return LONGEST_MS;
+    }
+    return ms;
   };
-  const voting = order(voters.filter((id) => present.has(id)));
-  const place = voting.indexOf(me);
-  if (place >= 0) return Math.min(place * VOTER_STEP_MS, LONGEST_MS);
-  const others = order([...present].filter((id) => !voters.includes(id)));
-  const from = voting.every((id) => id === former) ? 0 : OTHERS_FROM_MS;
-  return Math.min(from + others.indexOf(me) * OTHERS_STEP_MS, LONGEST_MS);
+  const voting = voters.filter((id) => id === me || alive.includes(id));
+  if (voters.includes(me)) return after(0, VOTER_STEP_MS, voting);
+  const others = alive.filter((id) => !voters.includes(id));
+  return after(voting.every((id) => id === former) ? 0 : OTHERS_FROM_MS, OTHERS_STEP_MS, others);
 }
 
 /**

@@ -279,3 +279,13 @@ test('a node with a role to keep apart comes after every other node', () => {
   assert.equal(apartMs('n1', ['slurm-controller'], holders), 0);
   assert.equal(apartMs('n0', [], holders), 0);
 });
+
+test('of 1,000 nodes, the first 60 without a vote have a turn each, and all others the last', () => {
+  const alive = Array.from({ length: 1_000 }, (_, index) => `node${index}`);
+  const voters = alive.slice(0, 5);
+  const turns = alive.slice(5).map((me) => turnMs({ role: 'page', me, voters, alive }));
+  assert.deepEqual(
+    turns.sort((a, b) => a - b),
+    turns.map((_, place) => Math.min(5_000, 2_000 + 50 * place)),
+  );
+});
