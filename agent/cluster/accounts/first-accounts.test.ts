@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { readDocument } from '../../base/config/document.ts';
 import { resolveSettings } from '../../base/config/resolve.ts';
 import type { Settings } from '../../base/config/settings.ts';
+import { clock } from '../../base/host.ts';
 import { PREFIX } from '../../base/records/keys.ts';
 import { createMemoryEtcd } from '../../testing/memory-etcd.ts';
 import { makeSandbox } from '../../testing/sandbox.ts';
@@ -25,11 +26,16 @@ function station(t: TestContext) {
   ];
   const registry = async () => registryOf((await etcd.range(PREFIX, { prefix: true })).kvs).registry;
   /** Each node knows the registry as it was a moment ago. */
-  const node = (settings: Settings) => {
+  const node = (settings: Settings, place = 'voter', others = 0) => {
     const log = { info: () => {} } as never;
     const { reconcile } = createFirstAccounts({ etcd, systemAccounts, log });
     return async (known = registry()) => {
-      const parts = { facts: { settings: { settings } }, consensus: { quorum: true }, registry: await known };
+      const parts = {
+        facts: { settings: { settings } },
+        consensus: { quorum: true, place },
+        cards: Array(others),
+        registry: await known,
+      };
       const view = { get: (name: keyof typeof parts) => parts[name], nudge: () => {} };
       return reconcile(view as never, AbortSignal.timeout(30_000));
     };
@@ -102,4 +108,17 @@ test('mistakes in the accounts of the settings are found before a node starts', 
     assert.match(problems[0]?.expectation ?? '', expectation, users);
     assert.ok(!JSON.stringify(problems).includes('secret'), 'a secret in a message');
   }
+});
+
+test('among many nodes, one without a vote leaves the accounts to the voters for a while', async (t) => {
+  const { node, users } = station(t);
+  const { againMs = 0 } = await node(settingsOf(YAML), 'client', 199)();
+  assert.ok(againMs > 19_000 && againMs < 40_000, `${againMs} ms`);
+  assert.deepEqual(await users(), []);
+  await node(settingsOf('users: [{ name: carl }]'), 'voter', 199)();
+  assert.equal((await users()).length, 1);
+  const pass = node(settingsOf(YAML), 'client', 8);
+  await clock.pause(((await pass()).againMs ?? 0) + 10);
+  await pass();
+  assert.equal((await users()).length, 3);
 });

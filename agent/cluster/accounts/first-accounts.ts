@@ -1,6 +1,7 @@
 import { readPublicKey } from '../../../settings/ssh-keys.ts';
 import type { FirstUser } from '../../base/config/users.ts';
 import { AgentError, expected } from '../../base/errors.ts';
+import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Controller, FoundCondition, Outcome } from '../engine/controller.ts';
 import type { EtcdClient } from '../etcd/types.ts';
@@ -15,10 +16,14 @@ interface FirstAccountsDeps {
   readonly log: Log;
   /** See `ServiceHooks`. */
   readonly placeHomes?: () => Promise<void>;
+  /** In [0, 1), to spread load. */
+  readonly random?: () => number;
 }
 
 /** For one that was refused: what is in its way may be gone. */
 const AGAIN_MS = 60_000;
+/** Among more nodes, one without a vote waits up to this long for each: all would race for the same ids in a new etcd. */
+const [FEW_NODES, WAIT_OF_A_NODE_MS] = [8, 200];
 
 /**
  * Creates the accounts of the settings, each once in the life of the cluster: what operators change or remove later stays
@@ -29,8 +34,11 @@ export function createFirstAccounts({
   systemAccounts,
   log,
   placeHomes,
+  random = Math.random,
 }: FirstAccountsDeps): Controller {
   const store = createAccountStore(etcd);
+  const share = 1 + random();
+  let missedSinceMs: number | undefined;
 
   const groupId = async (name: string): Promise<number> => {
     const known = await store.findGroup(name);
@@ -63,12 +71,20 @@ export function createFirstAccounts({
     outputs: [],
     async reconcile(view): Promise<Outcome> {
       const registry = view.get('registry');
-      const { quorum, isRelayed } = view.get('consensus') ?? {};
+      const { quorum, isRelayed, place } = view.get('consensus') ?? {};
       if (registry === undefined || !quorum || isRelayed) return {};
       const known = new Set(registry.accounts?.first);
       const users = view.get('facts')?.settings.settings?.users ?? [];
+      const missing = users.filter(({ name }) => !known.has(name));
+      const nowMs = clock.monotonicMs();
+      missedSinceMs = missing.length === 0 ? undefined : (missedSinceMs ?? nowMs);
+      const others = view.get('cards')?.length ?? 0;
+      if (missedSinceMs !== undefined && place === 'client' && others >= FEW_NODES) {
+        const leftMs = missedSinceMs + (others * WAIT_OF_A_NODE_MS * share) / 2 - nowMs;
+        if (leftMs > 0) return { againMs: leftMs };
+      }
       const conditions: FoundCondition[] = [];
-      for (const user of users.filter(({ name }) => !known.has(name))) {
+      for (const user of missing) {
         try {
           await create(user);
         } catch (error) {
