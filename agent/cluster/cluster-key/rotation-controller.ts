@@ -28,10 +28,10 @@ interface RotationDeps {
   readonly seen: (rotation: Rotation) => void;
 }
 
-/** The disk is read this often; so is the record during a rotation, or without a registry. */
+/** The disk is read this often; so is the record, unless the registry tells of its changes. */
 const LOOK_MS = 5_000;
-/** Otherwise the registry tells of a new record. */
-const IDLE_MS = 120_000;
+/** For a change that the registry has missed: during a rotation, and otherwise. */
+const [WAITING_MS, IDLE_MS] = [20_000, 900_000];
 /** For the driver, and for a node that waits for its own services. */
 const ACTIVE_MS = 1_000;
 /** The rotation waits for nodes that were alive a moment ago: a restarting engine is not gone. */
@@ -84,9 +84,9 @@ export function rotationController(deps: RotationDeps): Controller {
       const identity = view.get('facts')?.identity;
       if (!identity || identity instanceof AgentError) return {};
       const consensus = view.get('consensus');
+      const isVoter = consensus?.voters.includes(identity.id);
       // Only a voter can come to drive.
-      for (const { id, status } of (consensus?.voters.includes(identity.id) && view.get('gossip')?.members) ||
-        []) {
+      for (const { id, status } of (isVoter && view.get('gossip')?.members) || []) {
         if (status === 'alive') seenMs.set(id, nowMs);
       }
       const loads = nowMs - loadedMs >= LOOK_MS - ACTIVE_MS;
@@ -97,7 +97,7 @@ export function rotationController(deps: RotationDeps): Controller {
       }
       const registry = view.get('registry');
       const drives = consensus.leader === identity.id;
-      const known = { held, drives, stamp: registry?.rotationStamp };
+      const known = { held, drives, isVoter, stamp: registry?.rotationStamp };
       if (rest !== undefined && nowMs < rest.untilMs && isDeepStrictEqual(rest.known, known))
         return { againMs: LOOK_MS };
       rest = undefined;
@@ -121,7 +121,7 @@ export function rotationController(deps: RotationDeps): Controller {
         const conditions = stuck(view, result, nowMs);
         if (result.moved) return { conditions, againMs: 0 };
         const waitsForRecord = registry !== undefined && !drives && result.waitsFor === undefined;
-        return !active || waitsForRecord ? restFor(LOOK_MS) : { conditions, againMs: ACTIVE_MS };
+        return !active || waitsForRecord ? restFor(WAITING_MS) : { conditions, againMs: ACTIVE_MS };
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
         deps.log.debug('key rotation could not continue', { reason: error.message });

@@ -71,9 +71,9 @@ function follower(voterCard) {
   return { etcd, run, begin, acks, phase: () => held.next?.phase };
 }
 
-test('an idle node reads the rotation once in a minute, and follows a new one at once', async () => {
+test('an idle node reads the rotation once in five minutes, and follows a new one at once', async () => {
   const { run, begin, phase } = follower({});
-  assert.deepEqual(await run(60), [KEYS.rotation]);
+  assert.deepEqual(await run(300), [KEYS.rotation]);
   await begin();
   await run(1);
   assert.equal(phase(), 'distribute');
@@ -83,7 +83,7 @@ test('a node that waits for the next phase rests, and reads no acknowledgement o
   const { etcd, run, begin, phase } = follower({ knowsQuietAcks: true });
   await begin();
   await run(1);
-  assert.deepEqual(await run(4), [KEYS.rotation, KEYS.quietAck(SELF.id)]);
+  assert.deepEqual(await run(14), [KEYS.rotation, KEYS.quietAck(SELF.id)]);
   await moveRotation(etcd, await readRotation(etcd), { phase: 'use' });
   await run(1);
   assert.equal(phase(), 'use');
@@ -97,7 +97,7 @@ test('acknowledgements are outside of the registry, unless a voter has an older 
   assert.deepEqual(acks(), [KEYS.quietAck(SELF.id)]);
   assert.ok(!acks()[0].startsWith(PREFIX));
   card.knowsQuietAcks = undefined;
-  await run(5);
+  await run(15);
   assert.deepEqual(acks(), [KEYS.quietAck(SELF.id), KEYS.rotationAck(SELF.id)]);
 });
 

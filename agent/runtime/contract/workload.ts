@@ -32,8 +32,8 @@ interface Common {
   /** Absolute path of what it runs: a node without it, by its image, has no such workload. */
   readonly program?: string;
   /**
-   * Called about once a second during a key rotation. `use` begins when all nodes are done with `distribute`, and
-   * `trust` when all use the new key.
+   * Called in each phase of a key rotation, about once a second until it is done with it. `use` begins when all
+   * nodes are done with `distribute`, and `trust` when all use the new key.
    *
    * @returns whether this node is done with the phase
    */
