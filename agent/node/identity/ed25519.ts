@@ -6,6 +6,7 @@ import {
   sign as rawSign,
   verify as rawVerify,
 } from 'node:crypto';
+import { oncePerSecret } from './once-per-secret.ts';
 
 /**
  * Ed25519 (RFC 8032) and X25519 (RFC 7748) on raw 32-byte keys, by OpenSSL inside Node.
@@ -25,8 +26,10 @@ export function publicKeyOf(kind: keyof typeof PKCS8, seed: Uint8Array): Buffer 
 
 /** A signature of 64 bytes over the message. */
 export function sign(seed: Uint8Array, message: Uint8Array): Buffer {
-  return rawSign(null, message, privateKey('ed25519', seed));
+  return rawSign(null, message, signingKey(seed));
 }
+
+const signingKey = oncePerSecret((seed) => privateKey('ed25519', seed));
 
 /** False for whatever is not a signature of this key over this message; never throws on hostile input. */
 export function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {

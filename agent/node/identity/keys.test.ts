@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { CLUSTER_LABELS, clusterSubkey, fingerprint, wireguardKeys } from './keys.ts';
+import { oncePerSecret } from './once-per-secret.ts';
 
 const KEY = Buffer.from(Array.from({ length: 32 }, (_, index) => index));
 
@@ -37,4 +38,13 @@ test('the WireGuard key is clamped, stable, and its public half matches another 
   derived[31] = (0x57 & 127) | 64;
   assert.equal(privateKey.toString('hex'), derived.toString('hex'));
   assert.deepEqual(publicKey, Buffer.from(x25519.getPublicKey(privateKey)));
+});
+
+test('a key is derived once, and again when the secret changes; no caller can alter it', () => {
+  let derived = 0;
+  const first = oncePerSecret((secret) => `${secret[0]} ${++derived}`);
+  const secret = Buffer.from(KEY);
+  assert.deepEqual([first(secret), first(secret), first(secret.fill(7))], ['0 1', '0 1', '7 2']);
+  clusterSubkey(KEY, 'gossip').fill(0);
+  assert.equal(clusterSubkey(KEY, 'gossip').toString('hex'), EXPECTED.gossip);
 });

@@ -1,5 +1,6 @@
 import { hkdfSync } from 'node:crypto';
 import { publicKeyOf } from './ed25519.ts';
+import { oncePerSecret } from './once-per-secret.ts';
 
 /**
  * Keys derived by HKDF-SHA256 (RFC 5869) with one label for each use, so that a leaked key reveals nothing about the
@@ -24,8 +25,12 @@ const WIREGUARD_LABEL = 'clusteros/wireguard/v1';
 
 /** 32 bytes for one use of the cluster key. */
 export function clusterSubkey(clusterKey: Uint8Array, use: ClusterKeyUse): Buffer {
-  return derive(clusterKey, CLUSTER_LABELS[use]);
+  return Buffer.from(
+    subkeysOf(clusterKey).getOrInsertComputed(use, () => derive(clusterKey, CLUSTER_LABELS[use])),
+  );
 }
+
+const subkeysOf = oncePerSecret(() => new Map<ClusterKeyUse, Buffer>());
 
 /** Eight hexadecimal digits by which people compare cluster keys without seeing them. */
 export function fingerprint(clusterKey: Uint8Array): string {
@@ -34,9 +39,14 @@ export function fingerprint(clusterKey: Uint8Array): string {
 
 /** The WireGuard key pair of a node, made from its identity and never stored. */
 export function wireguardKeys(identitySeed: Uint8Array): { privateKey: Buffer; publicKey: Buffer } {
+  const { privateKey, publicKey } = wireguardKeysOf(identitySeed);
+  return { privateKey: Buffer.from(privateKey), publicKey: Buffer.from(publicKey) };
+}
+
+const wireguardKeysOf = oncePerSecret((identitySeed) => {
   const privateKey = clamp(derive(identitySeed, WIREGUARD_LABEL));
   return { privateKey, publicKey: publicKeyOf('x25519', privateKey) };
-}
+});
 
 function derive(secret: Uint8Array, label: string): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, Buffer.alloc(0), label, 32));
