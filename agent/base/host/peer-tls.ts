@@ -12,6 +12,7 @@ import {
   PROTOCOL,
   SWITCHED,
 } from './peer-stream.ts';
+import { limitRequests, RARE_CHECK } from './request-limit.ts';
 
 /**
  * HTTPS with pre-shared keys in place of certificates (RFC 4279, RFC 5489). TLS 1.2, because there the name of
@@ -72,7 +73,7 @@ export async function serve(options: PskServerOptions): Promise<PskServer> {
     handshakeTimeout: options.timeoutMs,
     requestTimeout: options.timeoutMs,
     headersTimeout: options.timeoutMs,
-    connectionsCheckingInterval: 1_000,
+    ...RARE_CHECK,
     maxHeaderSize: 8 * 1024,
   });
   boundPlaces(server, options.places, ({ remoteAddress }) => plain(remoteAddress), options.isKnown);
@@ -83,8 +84,12 @@ export async function serve(options: PskServerOptions): Promise<PskServer> {
   server.on('clientError', (_error, socket) => {
     socket.destroy();
   });
+  const liftLimit = limitRequests(server, 'secureConnection', options.timeoutMs, (socket) =>
+    socket.destroy(),
+  );
   const streams = new Set<Duplex>();
   server.on('upgrade', (request, socket, head) => {
+    liftLimit(request.socket);
     streams.add(socket);
     socket.once('close', () => streams.delete(socket));
     const tls = request.socket as TLSSocket;

@@ -1,7 +1,9 @@
 import { access, constants } from 'node:fs/promises';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import * as net from 'node:net';
+import type { Duplex } from 'node:stream';
 import { loadHttp } from './http-modules.ts';
+import { limitRequests, RARE_CHECK } from './request-limit.ts';
 
 export interface Request {
   readonly method: string;
@@ -42,13 +44,15 @@ export async function listen(socket: string, handler: Handler): Promise<Listener
   const server = http.createServer({
     requestTimeout: REQUEST_MS,
     headersTimeout: REQUEST_MS,
-    connectionsCheckingInterval: 1_000,
+    ...RARE_CHECK,
   });
   server.maxConnections = 64;
   server.on('request', (request, response) => receive(request, response, handler));
-  server.on('clientError', (_error, connection) => {
+  const refuse = (connection: Duplex) => {
     if (connection.writable) connection.end('HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\n');
-  });
+  };
+  server.on('clientError', (_error, connection) => refuse(connection));
+  limitRequests(server, 'connection', REQUEST_MS, refuse);
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(socket, resolve);

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { loadHttp } from './http-modules.ts';
+import { limitRequests, RARE_CHECK } from './request-limit.ts';
 
 export interface Page {
   readonly status: number;
@@ -63,10 +64,14 @@ export async function listenWeb(
   const server = http.createServer({
     requestTimeout: REQUEST_MS,
     headersTimeout: REQUEST_MS,
-    connectionsCheckingInterval: 1_000,
+    ...RARE_CHECK,
     maxHeaderSize: 8 * 1024,
   });
   server.maxConnections = CONNECTIONS;
+  limitRequests(server, 'connection', REQUEST_MS, (socket) => {
+    if (socket.writable) socket.write('HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n');
+    socket.destroy();
+  });
   server.on('request', (request, response) => {
     const send = (page: Page) => {
       if (response.headersSent || response.destroyed) return;
