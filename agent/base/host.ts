@@ -30,6 +30,7 @@ export * as logs from './host/logs.ts';
 export { machineIds } from './host/machine-ids.ts';
 export * as memory from './host/memory.ts';
 export * as multicastDns from './host/multicast-dns.ts';
+export * as netlink from './host/netlink.ts';
 export * as network from './host/network.ts';
 export * as peerTls from './host/peer-tls.ts';
 export { peerUser } from './host/peer-user.ts';

@@ -12,6 +12,8 @@ export interface ServiceManager {
    * sd_notify(3). Settles when it is in systemd's queue, before any later message.
    */
   setWatchdog(limitMs: number | undefined): Promise<void>;
+  /** Called when {@link watchdogMs} has changed; there is one listener. */
+  onInterval?(call: () => void): void;
 }
 
 export function serviceManager(environment: Environment): ServiceManager {
@@ -21,6 +23,7 @@ export function serviceManager(environment: Environment): ServiceManager {
   }
   const usualMs = watchdogInterval(environment, processes.self().pid);
   let intervalMs = usualMs;
+  let changed = () => {};
   const notify = async (...words: string[]) => {
     const message = words.map(oneLine).join('\n');
     for (let tries = 0; tries < TRIES; tries += 1) {
@@ -39,7 +42,11 @@ export function serviceManager(environment: Environment): ServiceManager {
       const wantedMs = limitMs === undefined ? usualMs : Math.min(usualMs, limitMs / 2);
       if (wantedMs === intervalMs) return;
       intervalMs = wantedMs;
+      changed();
       await notify(`WATCHDOG_USEC=${Math.round(2_000 * wantedMs)}`);
+    },
+    onInterval(call) {
+      changed = call;
     },
   };
 }

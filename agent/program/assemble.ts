@@ -34,7 +34,7 @@ import { createClusterSettings } from '../cluster/settings/controller.ts';
 import { createTime } from '../cluster/time/controller.ts';
 import { createClocks } from '../cluster/timers/clocks.ts';
 import { createTimers } from '../cluster/timers/controller.ts';
-import { type ApiParts, routeOf } from '../interface/api/routes.ts';
+import { type ApiParts, afterChange, routeOf } from '../interface/api/routes.ts';
 import type { ClusterView } from '../interface/api/view.ts';
 import { createMetrics } from '../interface/metrics/controller.ts';
 import type { CoreContext } from '../interface/operations/context.ts';
@@ -58,6 +58,7 @@ import { RESTART_SIGNAL } from '../runtime/roles/handover.ts';
 import { NODE_WORKLOADS, ROLES, WORKLOADS } from '../workloads/workloads.ts';
 import { haltController } from './halt.ts';
 import { createKeyChanges, type KeyChanges } from './key-changes.ts';
+import { createNews, type Listener } from './news.ts';
 import { observeController } from './observe.ts';
 import { CORE_OPERATIONS, startServices } from './operations.ts';
 import { createSnapshots } from './snapshot.ts';
@@ -71,6 +72,7 @@ export interface ClusterPart {
   /** The current reasons why this node is not a full member. */
   conditions(): readonly FoundCondition[];
   view(): ClusterView;
+  follow?(listener: Listener): void;
   readonly api: Omit<ApiParts, 'snapshot' | 'now'>;
   /** Settles when everything has stopped after the signal. */
   readonly done: Promise<void>;
@@ -100,6 +102,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const store = createStore<Resources>();
   const units = unitsFor(paths, inputs.environment);
   const events = await createEvents({ paths, clock });
+  const news = createNews(store, events, stop);
   const keys = await createKeyHolder(paths.state, clock.wallClock);
   let joins = await loadJoins(paths.state);
   let keyChanges: KeyChanges | undefined;
@@ -112,6 +115,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     silent: () => departure?.reason() !== undefined,
     moreJoins: () => joins,
     graceMs: () => 2 * pace().answerMs,
+    onRefusal: news.view,
   });
   const gossip = gossipService({
     units,
@@ -152,7 +156,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const found = () => engine?.conditions() ?? [];
   const shared = await createClusterSettings({
     ...{ state: paths.state, etcd: client, channel: discovery.channel },
-    ...{ events, get: store.get, conditions: found },
+    ...{ events, get: store.get, conditions: found, onWanted: news.inputs },
   });
   const nodeWorkloads = installed(NODE_WORKLOADS);
   // Also those that this image lacks: the asker would wait for a node that does not answer.
@@ -273,7 +277,10 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     every,
     ...services.controllers,
     createMetrics({ text: snapshot.metrics }),
-    observeController({ events, snapshot: snapshot.observed }),
+    observeController({
+      ...{ events, snapshot: snapshot.observed },
+      subscribe: (changed) => news.follow({ inputs: () => {}, conditions: changed, view: changed }),
+    }),
   ];
   const joinsChanged = (addresses: readonly string[]) => {
     joins = addresses;
@@ -287,17 +294,34 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     confirmations: createConfirmations({ channel: discovery.channel, get: store.get, here: accounts }),
     mayChangeOwn: createChangeLimit(clock.monotonicMs),
   };
-  const operations = [...CORE_OPERATIONS.map((operation) => routeOf(operation, core)), ...services.routes];
+  const operations = [
+    ...CORE_OPERATIONS.map((operation) => routeOf(operation, core)),
+    ...services.routes,
+  ].map((route) =>
+    afterChange(route, () => {
+      engine?.checkHalt();
+      news.inputs();
+    }),
+  );
   const giveUp = (reason: string) => {
     log.error('exiting because a part of the agent hangs; systemd restarts it', { reason });
     processes.endNow(EXIT_CODES.internal.code);
   };
-  engine = runControllers({ controllers, store, log, stop, halted: () => halted() !== undefined, giveUp });
+  engine = runControllers({
+    controllers,
+    store,
+    log,
+    stop,
+    halted: () => halted() !== undefined,
+    giveUp,
+    onConditions: news.conditions,
+  });
   return {
     takeFacts: (facts) => void store.set('facts', facts),
     settings: shared.wanted,
     conditions: snapshot.conditions,
     view: snapshot.view,
+    follow: news.follow,
     api: {
       ...{ operations, events, metrics: snapshot.metrics, targets: snapshot.targets },
       graph: () => graphText(controllers),

@@ -3,32 +3,32 @@ import { AgentError } from '../base/errors.ts';
 import { boottime, clock, memory, network, processes } from '../base/host.ts';
 import type { Log } from '../base/log.ts';
 import type { Environment, Paths } from '../base/paths.ts';
-import { isSane, type ServiceManager } from '../base/systemd.ts';
+import type { ServiceManager } from '../base/systemd.ts';
 import { VERSION } from '../base/version.ts';
+import { createBell } from '../cluster/engine/bell.ts';
 import { AGAIN } from '../cluster/engine/controller.ts';
-import { ANSWER_MS, writeLastKnown } from '../interface/api/last-known.ts';
 import { serveApi } from '../interface/api/server.ts';
-import { type ClusterView, type StatusDocument, statusDocument } from '../interface/api/view.ts';
-import { renderIssue } from '../interface/console/issue.ts';
-import { createConsole } from '../interface/console/writer.ts';
+import { type ClusterView, statusDocument } from '../interface/api/view.ts';
 import { shortHash } from '../node/identity/identity.ts';
 import { fingerprint } from '../node/identity/keys.ts';
-import { offersMark } from '../node/seed/offers.ts';
-import { type Facts, readFacts } from '../node/status/facts.ts';
+import type { Facts } from '../node/status/facts.ts';
 import { type IdleGpu, watchIdleGpus } from '../node/status/idle-gpus.ts';
 import { infoOf } from '../node/status/info.ts';
 import { pageAccessOf } from '../node/status/page.ts';
 import { inWallTime, type Standing, standingOf } from '../node/status/standing.ts';
-import { conditionsOf, headline, type Status, stateOf } from '../node/status/status.ts';
+import { headline, type Status } from '../node/status/status.ts';
 import { createStatusLog } from '../node/status/status-log.ts';
 import type { ClusterPart } from './assemble.ts';
+import { createInputs } from './inputs.ts';
+import { createPublisher } from './publisher.ts';
+import { feedWatchdog } from './watchdog.ts';
 
-/** How long a new stick, a corrected file or a new address may go unnoticed. */
-const PASS_MS = 2_000;
-
-/** How often we see whether the watchdog waits for a sign of life. */
-const LOOK_MS = 500;
-
+/** Readers of the last known status trust it for ten seconds. A node that is not ready has ages in its conditions. */
+const [READY_MS, WAITING_MS] = [5_000, 2_000];
+/** An editor writes a file in several steps, and conditions come in groups. */
+const SETTLE_MS = 50;
+/** The status names every node: news of a large cluster are published less often. */
+const [REST_MS, REST_OF_A_NODE_MS] = [200, 60];
 /** A stop takes at most two seconds, even if systemd does not respond. */
 const FAREWELL_MS = 1_000;
 
@@ -49,7 +49,7 @@ interface DaemonInputs {
 }
 
 /**
- * Run the agent until it gets a signal: read the inputs every two seconds, apply what is offered, and publish the
+ * Run the agent until it gets a signal: follow the inputs, apply what is offered, and publish the
  * state of the node. It starts and answers in every state, since a silent node helps nobody.
  *
  * @throws AgentError `agent.already-running`
@@ -77,60 +77,80 @@ export async function runDaemon({
     return status;
   };
   const api = await serveApi(paths, () => snapshotOf(facts, refresh(), paths, cluster?.view()), cluster?.api);
-  const publish = createPublisher(paths, log);
-  let minutes = 0;
-  const stopReleasing = clock.every(RELEASE_MS, () => {
-    if (minutes++ % RELEASES_APART !== 0) return;
-    memory.releaseUnused().catch((error: unknown) => {
-      log.warning('could not release memory', { reason: String(error) });
-    });
-  });
+  const stopReleasing = releaseMemory(log);
   const tell = async (...words: string[]) => {
     const failure = await manager.notify(...words);
     if (failure !== undefined) log.warning('could not notify systemd', { words: words[0], failure });
     return failure === undefined;
   };
-  let lastPassMs = clock.monotonicMs();
+  const [inputBell, statusBell] = [createBell(stop), createBell(stop)];
+  let hasNews = true;
+  const news = (wake: () => void) => () => {
+    hasNews = true;
+    wake();
+  };
+  cluster?.follow?.({
+    inputs: inputBell.ring,
+    conditions: news(statusBell.ring),
+    view: news(statusBell.change),
+  });
+  const inputs = createInputs(paths, environment, log, () => clock.afterIfRunning(SETTLE_MS, inputBell.ring));
+  const passedMs = { inputs: clock.monotonicMs(), status: clock.monotonicMs() };
+  const lastPassMs = () => Math.min(passedMs.inputs, passedMs.status);
   let stopWatchdog: (() => void) | undefined;
-  let mark: string | undefined;
-  let mayCreateIdentity = true;
-  let announced: string | undefined;
-  const logStatus = createStatusLog(log, status);
-  let starting = true;
-  let isSkipped = false;
 
-  while (!stop.aborted) {
-    const revision = cluster?.settings();
-    const newMark = `${revision?.id} ${await offersMark(paths).catch((error: unknown) => String(error))}`;
-    if (facts === undefined || newMark !== mark || areBroken(facts)) {
-      mark = newMark;
-      facts = await readFacts(paths, environment, { mayCreateIdentity, before: facts, revision });
-      mayCreateIdentity &&= !settlesIdentity(facts);
-      if (facts.identityCreated) log.info('created a new identity');
-      if (facts.settings.settings) log.setLevel(facts.settings.settings.log.level);
+  async function readInputs(): Promise<void> {
+    inputBell.reset();
+    const before = facts;
+    facts = await inputs.read(cluster?.settings());
+    if (facts !== before) {
+      cluster?.takeFacts(facts);
+      news(statusBell.ring)();
     }
-    cluster?.takeFacts(facts);
-    refresh();
-    logStatus(status, boottime.sinceBootMs() - (standing?.sinceMs ?? startedMs));
-    const line = headline(status);
-    // A ready node has little news: each second pass does.
-    isSkipped = !isSkipped && status.state === 'ready' && line === announced;
-    if (!isSkipped) await publish(statusDocument(status, cluster?.view()));
-    if (line !== announced) {
-      // Not awaited: systemd may be slow, and our own work continues.
-      void tell(...(stopWatchdog === undefined ? ['READY=1'] : []), `STATUS=${line}`).then((heard) => {
-        if (!heard) announced = undefined;
-        // The first notification arms the watchdog, which would kill a slow start.
-        else if (!stop.aborted) stopWatchdog ??= watch(manager, () => lastPassMs, tell, log);
-      });
-      announced = line;
-    }
-    if (starting) memory.keepSmall();
-    starting = false;
-    lastPassMs = clock.monotonicMs();
-    await clock.pause(clock.coalesced(PASS_MS), stop);
+    passedMs.inputs = clock.monotonicMs();
   }
 
+  async function followInputs(): Promise<void> {
+    for (;;) {
+      await inputBell.wait(inputs.pauseMs(status.state === 'ready'));
+      if (stop.aborted) return inputs.close();
+      await readInputs();
+    }
+  }
+
+  async function followStatus(): Promise<void> {
+    const publisher = createPublisher(paths, log);
+    const logStatus = createStatusLog(log, status);
+    let announced: string | undefined;
+    let restMs = 0;
+    while (!stop.aborted) {
+      statusBell.reset();
+      if (hasNews || announced === undefined || status.state !== 'ready' || !(await publisher.confirm())) {
+        hasNews = false;
+        const document = statusDocument(refresh(), cluster?.view());
+        logStatus(status, boottime.sinceBootMs() - (standing?.sinceMs ?? startedMs));
+        const line = headline(status);
+        await publisher.publish(document);
+        if (line !== announced) {
+          // Not awaited: systemd may be slow, and our own work continues.
+          void tell(...(stopWatchdog === undefined ? ['READY=1'] : []), `STATUS=${line}`).then((heard) => {
+            if (!heard) announced = undefined;
+            // The first notification arms the watchdog, which would kill a slow start.
+            else if (!stop.aborted) stopWatchdog ??= feedWatchdog(manager, lastPassMs, tell, log);
+          });
+          announced = line;
+        }
+        if (restMs === 0) memory.keepSmall();
+        restMs = REST_MS + REST_OF_A_NODE_MS * (document.members?.length ?? 0);
+        await clock.pause(SETTLE_MS, stop);
+      }
+      passedMs.status = clock.monotonicMs();
+      await statusBell.wait(status.state === 'ready' ? READY_MS : WAITING_MS, restMs);
+    }
+  }
+
+  await readInputs();
+  await Promise.all([followInputs(), followStatus()]);
   stopWatchdog?.();
   stopReleasing();
   // systemd is not notified: the same process goes on.
@@ -147,62 +167,14 @@ export async function runDaemon({
   await Promise.race([farewell, clock.pause(FAREWELL_MS, heard.signal)]);
 }
 
-/** Writes the last known status and the console. A failure that repeats is logged once. */
-function createPublisher(paths: Paths, log: Log): (document: StatusDocument) => Promise<void> {
-  const show = createConsole(paths);
-  let consoleFailure: string | undefined;
-  let lastKnownFailure: string | undefined;
-  return async (document) => {
-    await writeLastKnown(paths, document, document.timers?.answerMs ?? ANSWER_MS).catch((error: unknown) => {
-      if (lastKnownFailure !== String(error))
-        log.warning('could not write the last known status', { reason: String(error) });
-      lastKnownFailure = String(error);
+/** @returns ends it */
+function releaseMemory(log: Log): () => void {
+  let minutes = 0;
+  return clock.aboutEvery(RELEASE_MS, () => {
+    if (minutes++ % RELEASES_APART !== 0) return;
+    memory.releaseUnused().catch((error: unknown) => {
+      log.warning('could not release memory', { reason: String(error) });
     });
-    await show(renderIssue(document), document.adopted).then(
-      () => {
-        consoleFailure = undefined;
-      },
-      (error: unknown) => {
-        if (consoleFailure !== String(error))
-          log.warning('could not write to the console', { reason: String(error) });
-        consoleFailure = String(error);
-      },
-    );
-  };
-}
-
-/** A problem that can disappear without a change of the seed: checked in each pass. */
-function areBroken(facts: Facts): boolean {
-  return stateOf(conditionsOf(facts, [], [], 0)) === 'failed';
-}
-
-/** After the identity was loaded or refused, changes to the file must never create a second node. */
-function settlesIdentity({ identity }: Facts): boolean {
-  return identity instanceof AgentError ? identity.exit === 'refused' : identity !== undefined;
-}
-
-function watch(
-  manager: ServiceManager,
-  lastPassMs: () => number,
-  tell: (...words: string[]) => Promise<boolean>,
-  log: Log,
-): () => void {
-  if (manager.watchdogMs === undefined) return () => {};
-  // It may become shorter at any time.
-  const lookMs = Math.min(LOOK_MS, manager.watchdogMs);
-  let toldMs = Number.NEGATIVE_INFINITY;
-  let wasSane = true;
-  return clock.every(lookMs, () => {
-    const { watchdogMs = Number.POSITIVE_INFINITY } = manager;
-    const now = clock.monotonicMs();
-    if (now - toldMs < watchdogMs - lookMs) return;
-    const sane = isSane(lastPassMs(), now);
-    // Without a notification, each check repeats: the pass may still end in time.
-    if (sane) {
-      toldMs = now;
-      void tell('WATCHDOG=1');
-    } else if (wasSane) log.error('the main loop is stuck; not notifying the watchdog');
-    wasSane = sane;
   });
 }
 

@@ -8,9 +8,13 @@ interface ObserveDeps {
   readonly events: Events;
   /** Everything as it is now. */
   readonly snapshot: () => Observed;
+  /** Takes a function to call when that has changed. */
+  readonly subscribe: (changed: () => void) => void;
 }
 
-const LOOK_MS = 1_000;
+const REST_MS = 1_000;
+/** For the result of a write to the file. */
+const LOOK_MS = 30_000;
 
 /** All resources, in the order in which data passes them. */
 export const RESOURCES = [
@@ -31,18 +35,23 @@ export const RESOURCES = [
 ] as const satisfies readonly (keyof Resources)[];
 
 /** Writes down what changes: one look a second at most, so that a storm of changes is few events. */
-export function observeController({ events, snapshot }: ObserveDeps): Controller {
+export function observeController({ events, snapshot, subscribe }: ObserveDeps): Controller {
   let before: Observed = {};
+  let counted = 0;
   return {
     name: 'events',
     inputs: [],
     outputs: [],
     whileHalted: true,
+    subscribe,
     async reconcile() {
       const after = snapshot();
       for (const happening of changesBetween(before, after)) events.record(happening);
       before = after;
-      return { conditions: unwritten(events.problem()), againMs: LOOK_MS };
+      // Others record events too, and all are written in the background.
+      const againMs = events.count() === counted ? LOOK_MS : REST_MS;
+      counted = events.count();
+      return { conditions: unwritten(events.problem()), againMs, restMs: REST_MS };
     },
     close: () => events.flush(),
   };

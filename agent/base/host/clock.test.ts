@@ -12,3 +12,9 @@ test('periods of whole seconds end at the same moment, and deadlines stay', () =
     [0, 500, 2_150],
   );
 });
+
+test('periods of five seconds and their multiples end together, and never late', () => {
+  const ends = (ms: number) => [5_003, 6_200, 7_400, 8_100].map((nowMs) => nowMs + coalesced(ms, nowMs));
+  assert.deepEqual(ends(5_000), [10_000, 10_000, 10_000, 13_000]);
+  assert.deepEqual(ends(30_000), [35_000, 35_000, 35_000, 35_000]);
+});

@@ -35,9 +35,10 @@ export function after(ms: number, call: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-/** Call once, later, if the process still runs: this does not keep it alive. */
-export function afterIfRunning(ms: number, call: () => void): void {
-  setTimeout(call, ms).unref();
+/** Like {@link after}, if the process still runs then: this does not keep it alive. */
+export function afterIfRunning(ms: number, call: () => void): () => void {
+  const timer = setTimeout(call, ms).unref();
+  return () => clearTimeout(timer);
 }
 
 /** Call again and again until the returned function is called. Does not keep the process alive. */
@@ -48,14 +49,18 @@ export function every(ms: number, call: () => void): () => void {
 }
 
 const TICK_MS = 1_000;
+const LONG_TICK_MS = 5_000;
 
 /**
- * A period of whole seconds, moved by at most half a second so that it ends together with all others: an idle agent spends
- * more on waking up than on what it does then. Any other duration is a deadline, and stays.
+ * A period of whole seconds, moved so that it ends together with all others: an idle agent spends more on waking up than on
+ * what it does then. It ends at most half a second late. A multiple of five seconds may end up to five seconds early, but
+ * not before its half. Any other duration is a deadline, and stays.
  */
 export function coalesced(ms: number, nowMs = monotonicMs()): number {
   if (ms === 0 || ms % TICK_MS !== 0) return ms;
-  return Math.ceil(Math.round((nowMs + ms) / TICK_MS) * TICK_MS - nowMs);
+  const endMs = Math.round((nowMs + ms) / TICK_MS) * TICK_MS;
+  const earlyMs = endMs - (endMs % LONG_TICK_MS);
+  return Math.ceil((ms % LONG_TICK_MS === 0 && earlyMs - nowMs >= ms / 2 ? earlyMs : endMs) - nowMs);
 }
 
 /** Like {@link every}, for a period of whole seconds that may be {@link coalesced}. */

@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { storageError } from './storage-error.ts';
 
@@ -27,6 +27,24 @@ export async function overwriteLines(file: string, text: Buffer): Promise<void> 
       await handle.datasync();
     } finally {
       await handle.close();
+    }
+  } catch (cause) {
+    throw storageError('file.unwritable', `cannot write ${file}`, cause);
+  }
+}
+
+/**
+ * Write a few bytes over those at a position, without a thread: for a file in /run, which is in memory.
+ *
+ * @throws AgentError `file.unwritable`
+ */
+export function overwriteAt(file: string, position: number, text: string): void {
+  try {
+    const fd = openSync(file, constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      writeSync(fd, text, position);
+    } finally {
+      closeSync(fd);
     }
   } catch (cause) {
     throw storageError('file.unwritable', `cannot write ${file}`, cause);

@@ -9,7 +9,14 @@ import {
   saveRetiredKeys,
 } from '../../node/identity/retired-keys.ts';
 import { createTurns } from '../engine/serial-queue.ts';
-import { adoptNextKey, forgetNextKey, holdNextKey, loadHeldKeys, reachRotation } from './rotation-store.ts';
+import {
+  adoptNextKey,
+  forgetNextKey,
+  heldKeysMark,
+  holdNextKey,
+  loadHeldKeys,
+  reachRotation,
+} from './rotation-store.ts';
 
 /** The cluster key on the disk, and how it changes. Who only uses the key reads the resource `clusterKey`. */
 export interface KeyHolder {
@@ -38,12 +45,17 @@ export async function createKeyHolder(state: string, wallClock: () => Date): Pro
   // One at a time: an older look at the disk must not win over a newer one.
   const turns = createTurns();
   let retired: readonly RetiredKey[] = [];
-  const look = async () => {
+  /** Of the files, before the last look that went well. */
+  let mark: string | undefined;
+  const look = async (ifChanged = false) => {
     const before = held;
     try {
+      const now = heldKeysMark(state);
+      if (ifChanged && now === mark) return held;
       // A deliberate removal (reset) creates a new holder.
       const found = (await loadHeldKeys(state)) ?? held;
       held = found && { ...found, ...(retired.length === 0 ? {} : { previous: retired }) };
+      mark = now;
     } catch (error) {
       // Shown as a condition by whoever gathers the facts; the node goes on by the keys that it had.
       if (!(error instanceof AgentError)) throw error;
@@ -51,7 +63,7 @@ export async function createKeyHolder(state: string, wallClock: () => Date): Pro
     if (!isDeepStrictEqual(before, held)) changed();
     return held;
   };
-  const load = () => turns.exclusive(look);
+  const load = () => turns.exclusive(() => look());
   try {
     retired = await loadRetiredKeys(state);
   } catch (error) {
@@ -61,7 +73,7 @@ export async function createKeyHolder(state: string, wallClock: () => Date): Pro
   await load();
   return {
     now: () => held,
-    load,
+    load: () => turns.exclusive(() => look(true)),
     async holdNext(next) {
       await holdNextKey(state, next);
       await load();

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
 import { files, processes } from '../../base/host.ts';
 import { readRecord } from '../../base/own-record.ts';
-import { loadSecrets } from '../../node/identity/core-secret.ts';
+import { loadSecrets, secretsFile } from '../../node/identity/core-secret.ts';
 import { decodeKey, refuseLooseFile } from '../../node/identity/identity.ts';
 import { keyFile, loadKey } from '../../node/identity/key-store.ts';
 import { type ClusterKey, type NextKey, PHASES, type RotationMark } from '../../node/identity/key-uses.ts';
@@ -35,6 +35,11 @@ export async function loadHeldKeys(state: string): Promise<Omit<ClusterKey, 'pre
   const reached = await loadReached(state);
   const secrets = await loadSecrets(state);
   return { current, ...(next && { next }), ...(reached && { reached }), ...(secrets && { secrets }) };
+}
+
+/** Changes with each file that {@link loadHeldKeys} reads, at a small part of its cost. @throws AgentError */
+export function heldKeysMark(state: string): string {
+  return [keyFile, nextKeyFile, reachedFile, secretsFile].map((fileIn) => files.markOf(fileIn(state))).join();
 }
 
 async function loadNext(file: string): Promise<NextKey | undefined> {

@@ -14,7 +14,7 @@ export interface AddressesHeard {
 }
 
 const MOST_HINTS = 16;
-/** Beacons come at least every 30 s: four may be lost. */
+/** A cluster sends a beacon every five seconds. */
 const AGE_MS = 120_000;
 
 /**

@@ -1,15 +1,27 @@
 import { type LanHost, lanHost } from '../../base/config/expose.ts';
 import { dns } from '../../base/host.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
-import type { Contact } from '../engine/resources.ts';
+import type { Contact, Member } from '../engine/resources.ts';
+import { restFor } from '../engine/rest.ts';
 import { selfIn } from '../engine/self.ts';
 import type { AddressesHeard } from './addresses-heard.ts';
 import { announcementOf, judgeBeacon } from './announcement.ts';
 import { beat, type Rhythm, startRhythm } from './beacon-schedule.ts';
 import { createSpeakers, type Speakers } from './beacon-sockets.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
-import { ageContacts, type Contacts, NO_CONTACTS, noteContact, publish } from './contacts.ts';
+import {
+  ageContacts,
+  type Contacts,
+  isNews,
+  isRepeated,
+  type Living,
+  NO_CONTACTS,
+  noteContact,
+  publish,
+  tableOf,
+} from './contacts.ts';
 import { createJoinLists } from './join-lists.ts';
 import { type Join, joinsOf, type Resolver } from './joins.ts';
 import type { Refusals } from './refusals.ts';
@@ -40,16 +52,18 @@ export function beaconController(deps: BeaconDeps): Controller {
   let keys: readonly DiscoveryKey[] = [];
   let payload: Buffer | undefined;
   let genesis: string | undefined;
-  let neighbours = 0;
+  let living: Living = new Map();
   let host: LanHost | undefined;
   let rhythm: Rhythm | undefined;
   let nudge = () => {};
+  let changed = () => nudge();
+  const shownTable = lastResult(tableOf);
   let speakers: Speakers | undefined;
 
   const note = (contact: Contact) => {
-    const before = table;
+    if (isRepeated(table, contact)) return;
     table = noteContact(table, contact);
-    if (table.size !== before.size) nudge();
+    if (isNews(shownTable(shown), contact, living)) changed();
   };
   /** @returns whether it came from another node of our cluster */
   const onBeacon = (bytes: Buffer, address: string, link: string | undefined): boolean => {
@@ -72,6 +86,14 @@ export function beaconController(deps: BeaconDeps): Controller {
     inputs: ['facts', 'clusterKey', 'links', 'gossip', 'consensus'],
     outputs: ['contacts'],
     whileHalted: true,
+    urgent: ['facts', 'clusterKey', 'links'],
+    reads: ({ get }) => {
+      const { genesis, confirmed } = get('consensus') ?? {};
+      return [get('facts'), get('clusterKey'), get('links'), get('gossip'), genesis?.uuid, confirmed];
+    },
+    subscribe(call) {
+      changed = call;
+    },
     async reconcile(view): Promise<Outcome> {
       nudge = view.nudge;
       const self = selfIn(view);
@@ -90,13 +112,12 @@ export function beaconController(deps: BeaconDeps): Controller {
         ...{ onBeacon, instance, now },
         answer: () => payload,
         host: () => host,
-        neighbours: () => neighbours,
+        neighbours: () => living.size,
       });
       const links = view.get('links') ?? [];
       await speakers.setLinks(links, settings.discovery.port);
-      const members = view.get('gossip')?.members ?? [];
-      const alive = members.filter((member) => member.status === 'alive' && member.id !== id).length;
-      neighbours = alive;
+      living = livingAmong(view.get('gossip')?.members ?? [], id);
+      const alive = living.size;
       const nowMs = now();
       const settled = view.get('consensus')?.confirmed === true;
       const due = beat(rhythm ?? startRhythm(nowMs), { alive, settled, nowMs, random: random() });
@@ -107,18 +128,23 @@ export function beaconController(deps: BeaconDeps): Controller {
       const join = [...settings.discovery.join, ...(deps.moreJoins?.() ?? [])];
       const joins = joinsOf({ ...settings.discovery, join }, settings.gossip.port);
       joinLists.look(joins);
-      table = ageContacts(table, now());
-      shown = publish(table, shown);
+      table = ageContacts(table, now(), living);
+      shown = publish(table, shown, living);
       const conditions =
         alive > 0 ? [] : [...unresolved(joinLists.failures()), ...mute(links.length, joins, speakers)];
       const againMs = Math.min(due.againMs, joinLists.pauseMs());
-      return { outputs: { contacts: shown }, conditions, againMs };
+      return { outputs: { contacts: shown }, conditions, againMs, restMs: restFor(table.size) };
     },
     async close() {
       speakers?.close();
       speakers = undefined;
     },
   };
+}
+
+function livingAmong(members: readonly Member[], self: string): Living {
+  const others = members.filter(({ id, status }) => status === 'alive' && id !== self);
+  return new Map(others.map(({ id, address }) => [id, address]));
 }
 
 function unresolved(failures: readonly string[]): FoundCondition[] {

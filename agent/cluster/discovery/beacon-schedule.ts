@@ -1,3 +1,5 @@
+import { FEW_NODES } from '../engine/rest.ts';
+
 /** When the next beacon and the next mDNS question are due. */
 export interface Rhythm {
   /** Monotonic ms. */
@@ -25,18 +27,18 @@ export function startRhythm(nowMs: number): Rhythm {
 }
 
 /**
- * What to send now, and the rhythm after it: a beacon each second for the first 30 s, or until we are in a cluster,
- * and while we are alone; then every 10 to 30 s, the slower the more members there are. Questions make all others answer: they are for
- * those who are alone, with backoff. Pure.
+ * What to send now, and the rhythm after it: see {@link periodOf}. Questions make all others answer: they are for those who
+ * are alone, with backoff. Pure.
  */
 export function beat(
   rhythm: Rhythm,
-  { alive, settled, nowMs, random }: Surroundings,
+  { alive, settled = false, nowMs, random }: Surroundings,
 ): { readonly next: Rhythm; readonly beacon: boolean; readonly query: boolean; readonly againMs: number } {
   const lively = alive === 0 || (!settled && nowMs - rhythm.startedMs < LIVELY_MS);
-  const intervalMs = lively ? 1_000 : Math.min(30_000, (10_000 + alive * 400) * (0.85 + random * 0.3));
-  // Alone again: what was planned for later is too late.
-  const beaconMs = lively ? Math.min(rhythm.beaconMs, nowMs + 1_000) : rhythm.beaconMs;
+  const { meanMs, spread } = periodOf(alive, settled, lively);
+  const intervalMs = meanMs * (1 + spread * (2 * random - 1));
+  // Alone again, or among few: what was planned for later is too late.
+  const beaconMs = rhythm.beaconMs > nowMs + meanMs * (1 + spread) ? nowMs + intervalMs : rhythm.beaconMs;
   const beacon = nowMs >= beaconMs;
   const queries = alive > 0 ? 0 : rhythm.queries;
   const queryMs = alive > 0 ? nowMs : rhythm.queryMs;
@@ -50,4 +52,15 @@ export function beat(
   };
   const due = alive === 0 ? Math.min(next.beaconMs, next.queryMs) : next.beaconMs;
   return { next, beacon, query, againMs: Math.max(50, Math.ceil(due - nowMs)) };
+}
+
+/**
+ * Every node hears every beacon, and a stranger needs only one: so a cluster as a whole sends one every five seconds,
+ * whatever its size. A wide spread parts nodes that started together. Before there is a cluster, each node sends one a
+ * second for the first 30 s, less often among many, and then every 10 to 30 s.
+ */
+function periodOf(alive: number, settled: boolean, lively: boolean): { meanMs: number; spread: number } {
+  if (lively) return { meanMs: Math.max(1_000, alive * 100), spread: 0 };
+  if (settled) return { meanMs: (alive + 1) * 5_000, spread: alive < FEW_NODES ? 0.15 : 0.9 };
+  return { meanMs: Math.min(26_000, 10_000 + alive * 400), spread: 0.15 };
 }

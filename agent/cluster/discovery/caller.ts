@@ -18,7 +18,7 @@ export type CallResult = Parameters<typeof afterCall>[1];
 /** Calls nodes in the background, and remembers what came of it. */
 interface Caller {
   /** @returns ms until the next call is due */
-  callDue(situation: Omit<CallInputs, 'attempts' | 'running' | 'nowMs'>): number;
+  callDue(situation: Omit<CallInputs, 'attempts' | 'running' | 'nowMs' | 'wantedSince'>): number;
 }
 
 const FORGOTTEN_MS = 600_000;
@@ -26,6 +26,7 @@ const FORGOTTEN_MS = 600_000;
 export function createCaller({ exchange, ended, log, now, random }: CallerDeps): Caller {
   const attempts = new Map<string, Attempts>();
   const running = new Set<string>();
+  let wantedSince: CallInputs['wantedSince'];
 
   async function call(target: Call): Promise<void> {
     const key = callKey(target);
@@ -44,7 +45,8 @@ export function createCaller({ exchange, ended, log, now, random }: CallerDeps):
   return {
     callDue(situation) {
       const nowMs = now();
-      const { calls, againMs } = planCalls({ ...situation, attempts, running, nowMs });
+      const { calls, againMs, ...plan } = planCalls({ ...situation, attempts, running, nowMs, wantedSince });
+      wantedSince = plan.wantedSince;
       for (const target of calls) void call(target);
       for (const [key, { nextMs }] of attempts) if (nowMs - nextMs > FORGOTTEN_MS) attempts.delete(key);
       return againMs;

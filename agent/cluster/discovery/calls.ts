@@ -28,6 +28,10 @@ export interface CallInputs {
   readonly peerPort: number;
   /** No node has answered in this run of the agent: query all nodes, even members alive in gossip. */
   readonly unanswered?: boolean | undefined;
+  /** So long a call is put off, since the registry will bring the same card; 0 when absent. */
+  readonly patienceMs?: number | undefined;
+  /** Of the last plan. */
+  readonly wantedSince?: ReadonlyMap<string, number> | undefined;
   readonly nowMs: number;
 }
 
@@ -35,6 +39,8 @@ const CONCURRENCY = 4;
 
 /** A node that is not (yet) alive in gossip proves its presence this often, so that a genesis counts it. */
 const PRESENCE_MS = 20_000;
+/** Without anybody to call. */
+const IDLE_MS = 60_000;
 const LONGEST_MS = 30_000;
 const FIRST_MS = 1_000;
 const SELF_MS = 300_000;
@@ -52,10 +58,13 @@ export function callKey({ address, port }: Target): string {
 export function planCalls(inputs: CallInputs): {
   readonly calls: readonly Call[];
   readonly againMs: number;
+  /** Monotonic ms, by key. */
+  readonly wantedSince: ReadonlyMap<string, number>;
 } {
-  const { running, attempts, nowMs } = inputs;
+  const { running, attempts, nowMs, patienceMs = 0 } = inputs;
+  const wantedSince = new Map<string, number>();
   const due: Call[] = [];
-  let againMs = PRESENCE_MS;
+  let againMs = IDLE_MS;
   const seen = new Set<string>(running);
   for (const { target, notBeforeMs } of wanted(inputs)) {
     const key = callKey(target);
@@ -64,12 +73,14 @@ export function planCalls(inputs: CallInputs): {
     const attempt = attempts.get(key);
     const pauseMs =
       attempt === undefined || isNews(target, attempt) ? Number.NEGATIVE_INFINITY : attempt.nextMs;
-    const at = Math.max(pauseMs, notBeforeMs);
+    const sinceMs = inputs.wantedSince?.get(key) ?? nowMs;
+    wantedSince.set(key, sinceMs);
+    const at = Math.max(pauseMs, notBeforeMs, sinceMs + patienceMs);
     if (at <= nowMs) due.push(target);
     else againMs = Math.min(againMs, at - nowMs);
   }
   const calls = due.slice(0, Math.max(0, CONCURRENCY - running.size));
-  return { calls, againMs: Math.max(100, Math.ceil(againMs)) };
+  return { calls, againMs: Math.max(100, Math.ceil(againMs)), wantedSince };
 }
 
 /** It answered, and has another card since. A card that did not come then is not asked for again at once. */

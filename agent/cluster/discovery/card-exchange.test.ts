@@ -17,7 +17,7 @@ const selfOf = (byte: number): ChannelSelf => ({
 const peerOf = (byte: number) => ({ id: identityOf(byte).id, card: cardOf(identityOf(byte)) }) as Peer;
 
 /** Node 1 asks node 2, which knows these cards. */
-async function ask(ours: CardTable, theirs: CardTable) {
+async function ask(ours: CardTable, theirs: CardTable, needsNoOthers = false) {
   const taken: SignedCard[] = [];
   let calls = 0;
   const asked = await askForCards(
@@ -25,7 +25,7 @@ async function ask(ours: CardTable, theirs: CardTable) {
       calls += 1;
       return { answer: answerCards(theirs, selfOf(2), peerOf(1), body), peer: peerOf(2) };
     },
-    () => ({ table: ours, self: selfOf(1) }),
+    () => ({ table: ours, self: selfOf(1), needsNoOthers }),
     (card) => taken.push(card as SignedCard),
   );
   return { asked, calls, taken };
@@ -43,6 +43,11 @@ test('nodes that know the same cards send none', async () => {
   const { asked, taken } = await ask(tableOf(2, 3), tableOf(1, 3));
   assert.equal(asked.complete, true);
   assert.deepEqual(taken, []);
+});
+
+test('a node that has the registry gets no cards of third nodes', async () => {
+  const { asked, taken } = await ask(tableOf(2), tableOf(1, 3, 4), true);
+  assert.deepEqual([asked.result, taken], ['answered', []]);
 });
 
 test('a call to ourselves, a disputed identity and silence are distinguished', async () => {

@@ -46,18 +46,25 @@ interface Asked {
 /**
  * Get the cards that we lack from another node, page by page.
  *
- * @param known what we know now, which grows with each card that is taken
+ * @param known what we know now, which grows with each card that is taken. With `needsNoOthers` only the two nodes show
+ *   their own cards, as a request without a digest gets no page.
  */
 export async function askForCards(
   call: (body: object) => Promise<Called>,
-  known: () => { readonly table: CardTable; readonly self: ChannelSelf | undefined },
+  known: () => {
+    readonly table: CardTable;
+    readonly self: ChannelSelf | undefined;
+    readonly needsNoOthers?: boolean;
+  },
   take: (card: unknown) => void,
 ): Promise<Asked> {
   let after: string | undefined;
   let asked: Asked = { result: 'failed', complete: false, disputed: false };
   for (let page = 0; page < MOST_PAGES; page += 1) {
-    const { table, self } = known();
-    const body = { digest: ownDigest(table, self), ...(after === undefined ? {} : { after }) };
+    const { table, self, needsNoOthers = false } = known();
+    const body = needsNoOthers
+      ? {}
+      : { digest: ownDigest(table, self), ...(after === undefined ? {} : { after }) };
     const { peer, answer, refused, failed } = await call(body);
     if (refused?.code === 'self') return { ...asked, result: 'self' };
     if (peer === undefined) return { ...asked, disputed: refused?.code === 'duplicate', failed };

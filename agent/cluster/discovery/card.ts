@@ -112,9 +112,11 @@ export function renewMac(signed: SignedCard, key: Uint8Array): SignedCard {
 const renewed = new WeakMap<SignedCard, { readonly key: Uint8Array; readonly signed: SignedCard }>();
 
 /** First 16 hexadecimal digits of SHA-256: Serf's tag `card`. */
-export function cardHash(signed: SignedCard): string {
-  return hashOf(Buffer.from(signed.body, 'base64'));
+export function cardHash(signed: Pick<SignedCard, 'body'>): string {
+  return hashes.getOrInsertComputed(signed, ({ body }) => hashOf(Buffer.from(body, 'base64')));
 }
+
+const hashes = new WeakMap<Pick<SignedCard, 'body'>, string>();
 
 /** The 32 bytes in a node id, or undefined. Pure. */
 export function publicKeyIn(id: string): Buffer | undefined {

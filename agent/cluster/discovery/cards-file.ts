@@ -2,6 +2,7 @@ import * as path from 'node:path';
 import * as z from 'zod';
 import { AgentError } from '../../base/errors.ts';
 import { files } from '../../base/host.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import { CARD_BYTES, renewMac } from './card.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
@@ -46,7 +47,9 @@ interface CardSaver {
 export function createCardSaver(stateFolder: string, now: () => number): CardSaver {
   let savedMark = '';
   let savedMs = Number.NEGATIVE_INFINITY;
-  const markOf = (table: CardTable, key: DiscoveryKey) => `${key.fingerprint} ${digestOf(hashesOf(table))}`;
+  const markOf = lastResult(
+    (table: CardTable, key: DiscoveryKey) => `${key.fingerprint} ${digestOf(hashesOf(table))}`,
+  );
   return {
     loaded(table, key) {
       savedMark = markOf(table, key);

@@ -1,19 +1,22 @@
 import { AgentError } from '../../base/errors.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import { conditionOf } from '../../node/status/status.ts';
 import type { Controller, Outcome, View } from '../engine/controller.ts';
 import type { KnownCard, Resources } from '../engine/resources.ts';
+import { FEW_NODES, restFor } from '../engine/rest.ts';
 import { type CallResult, createCaller } from './caller.ts';
 import { type Call, type CallInputs, callKey } from './calls.ts';
-import { cardHash, verifyCard } from './card.ts';
+import { verifyCard } from './card.ts';
 import { answerCards, askForCards } from './card-exchange.ts';
 import { createCardSaver, loadCards, SAVE_MS } from './cards-file.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import type { Refused } from './channel/envelope.ts';
 import type { ChannelSelf, Peer } from './channel/types.ts';
-import { type CardTable, hashesOf, learn, without } from './known-cards.ts';
+import { type CardTable, isNewProof, learn, without } from './known-cards.ts';
 import type { Liveness } from './liveness.ts';
 import type { Refusals } from './refusals.ts';
+import { createVerified } from './verified.ts';
 
 interface CardsDeps {
   readonly stateFolder: string;
@@ -24,6 +27,8 @@ interface CardsDeps {
   readonly self: () => ChannelSelf | undefined;
   readonly liveness: Liveness;
   readonly refusals: Refusals;
+  /** {@link Cards.ownSequence} or {@link Cards.asked} has changed. */
+  readonly onPast?: () => void;
 }
 
 export interface Cards {
@@ -40,6 +45,8 @@ export interface Cards {
 
 /** Others answer only those who show a card. */
 const NO_CARD_MS = 5_000;
+/** A node writes its card to the registry within this time, once the voters have it. */
+const REGISTRY_MS = 4_000;
 
 /** Writes `cards`: asks contacts and members for their cards, answers the same question, keeps the newest. */
 export function createCards(deps: CardsDeps): Cards {
@@ -50,13 +57,20 @@ export function createCards(deps: CardsDeps): Cards {
   let answered = false;
   /** A report says that our identity is in use elsewhere: then no answer of another node settles it. */
   let disputed = false;
+  /** The registry brings the cards of all members. */
+  let hasRegistry = false;
   let nudge = () => {};
+  const verified = createVerified();
+  const sorted = lastResult((cards: CardTable) =>
+    [...cards.keys()].sort().map((id) => cards.get(id) as KnownCard),
+  );
+  const patienceMs = REGISTRY_MS * (1 + deps.random());
   const ending = new AbortController();
   const saver = createCardSaver(deps.stateFolder, now);
 
   const take = (value: unknown, from: string | 'registry' | 'disk'): void => {
     const self = deps.self();
-    if (self === undefined || isKnown(value, table)) return;
+    if (self === undefined || verified.has(value)) return;
     const keys = from === 'registry' ? 'trusted' : self.keys.map(({ card }) => card);
     const { known, refused } = verifyCard(value, { keys, range: self.range });
     if (refused) {
@@ -66,8 +80,13 @@ export function createCards(deps: CardsDeps): Cards {
       }
       return;
     }
-    if (known.card.id === self.identity.id) ownSequence = Math.max(ownSequence, known.card.sequence);
-    else if (!self.evicted.has(known.card.id)) table = learn(table, known, undefined);
+    if (self.evicted.has(known.card.id) && known.card.id !== self.identity.id) return;
+    verified.add(known);
+    if (known.card.id !== self.identity.id) table = learn(table, known, undefined);
+    else if (known.card.sequence > ownSequence) {
+      ownSequence = known.card.sequence;
+      deps.onPast?.();
+    }
   };
 
   channel.handle('card', async (peer, body) => answerCards(table, deps.self(), peer, body));
@@ -75,11 +94,12 @@ export function createCards(deps: CardsDeps): Cards {
   const exchange = async (target: Call): Promise<CallResult> => {
     const asked = await askForCards(
       (body) => channel.call(target, 'card', body, { signal: ending.signal }),
-      () => ({ table, self: deps.self() }),
+      () => ({ table, self: deps.self(), needsNoOthers: answered && hasRegistry }),
       (card) => take(card, target.address),
     );
     if (asked.failed !== undefined) log.debug('no card', { peer: callKey(target), reason: asked.failed });
     disputed ||= asked.disputed;
+    if (asked.complete && !answered) deps.onPast?.();
     answered ||= asked.complete;
     return asked.result;
   };
@@ -88,6 +108,7 @@ export function createCards(deps: CardsDeps): Cards {
   return {
     forget() {
       table = new Map();
+      verified.clear();
       nudge();
     },
     ownSequence: () => ownSequence,
@@ -97,8 +118,11 @@ export function createCards(deps: CardsDeps): Cards {
       if (refused) return refused;
       // A clone that stays out of the cluster is answered, but does not count as the node.
       if (peer.card && peer.signed && peer.hash && !peer.standing.duplicate) {
+        const believed = { card: peer.card, signed: peer.signed, hash: peer.hash };
         const proof = { address: peer.address, nowMs: now() };
-        table = learn(table, { card: peer.card, signed: peer.signed, hash: peer.hash }, proof);
+        if (!isNewProof(table, believed, proof)) return undefined;
+        verified.add(believed);
+        table = learn(table, believed, proof);
         nudge();
       }
       return undefined;
@@ -108,6 +132,11 @@ export function createCards(deps: CardsDeps): Cards {
       inputs: ['contacts', 'gossip', 'registry', 'ownCard', 'facts'],
       outputs: ['cards'],
       whileHalted: true,
+      reads: ({ get }) => [
+        ...[get('contacts'), get('gossip'), get('ownCard'), get('facts')],
+        get('registry')?.nodes,
+        get('registry')?.evicted,
+      ],
       async reconcile(view): Promise<Outcome> {
         nudge = view.nudge;
         const self = deps.self();
@@ -118,16 +147,31 @@ export function createCards(deps: CardsDeps): Cards {
           loaded = true;
           for (const card of await loadCards(deps.stateFolder, log)) take(card, 'disk');
           saver.loaded(table, key);
+          deps.onPast?.();
         }
         for (const { signed } of view.get('registry')?.nodes ?? []) take(signed, 'registry');
+        const all = table;
         table = without(table, new Set([...self.evicted, self.identity.id]));
+        // The card of a node that is readmitted is taken again.
+        if (table !== all) verified.clear();
+        const { confirmed, quorum, place } = view.get('consensus') ?? {};
+        hasRegistry = confirmed === true && quorum === true && view.get('registry') !== undefined;
+        // A newcomer needs the voters first, and cannot answer hundreds of calls at once.
+        const isPatient = answered && hasRegistry && place === 'client' && table.size >= FEW_NODES;
         const situation = { ...inputsOf(view), ownId: self.identity.id, cards: table, unanswered: !answered };
         const againMs =
           self.card === undefined
             ? NO_CARD_MS
-            : caller.callDue({ ...situation, peerPort: settings.discovery.port });
-        const cards = [...table.keys()].sort().map((id) => table.get(id) as KnownCard);
-        return { outputs: { cards }, ...(await saved(() => saver.save(table, key), againMs)) };
+            : caller.callDue({
+                ...situation,
+                peerPort: settings.discovery.port,
+                patienceMs: isPatient ? patienceMs : 0,
+              });
+        return {
+          outputs: { cards: sorted(table) },
+          restMs: restFor(table.size),
+          ...(await saved(() => saver.save(table, key), againMs)),
+        };
       },
       async close() {
         ending.abort();
@@ -161,22 +205,3 @@ function inputsOf(view: View): Pick<CallInputs, 'contacts' | 'members'> {
   const gossip: Resources['gossip'] | undefined = view.get('gossip');
   return { contacts: view.get('contacts') ?? [], members: gossip?.members ?? [] };
 }
-
-/** Most of what is passed on is known: then nothing has to be verified. */
-function isKnown(value: unknown, table: CardTable): boolean {
-  if (typeof value !== 'object' || value === null || !('body' in value)) return false;
-  const { body } = value;
-  if (typeof body !== 'string' || body.length > 8_192) return false;
-  const hash = hashIn.get(value) ?? cardHash({ body, signature: '', mac: '' });
-  hashIn.set(value, hash);
-  let hashes = hashesIn.get(table);
-  if (hashes === undefined) {
-    hashes = new Set(hashesOf(table));
-    hashesIn.set(table, hashes);
-  }
-  return hashes.has(hash);
-}
-
-/** The registry shows the same cards in each pass. */
-const hashIn = new WeakMap<object, string>();
-const hashesIn = new WeakMap<CardTable, ReadonlySet<string>>();

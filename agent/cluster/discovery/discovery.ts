@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { clock, machineIds } from '../../base/host.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
@@ -8,6 +9,7 @@ import { keysInUse } from '../../node/identity/key-uses.ts';
 import { machineOf } from '../../node/identity/machine.ts';
 import { inTime } from '../../node/identity/retired-keys.ts';
 import type { Controller, Outcome, View } from '../engine/controller.ts';
+import type { KnownCard } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
 import type { Registry } from '../registry/registry.ts';
 import { type AddressesHeard, createAddressesHeard } from './addresses-heard.ts';
@@ -46,6 +48,8 @@ interface DiscoveryDeps {
   readonly silent?: () => boolean;
   /** How long to wait for an answer before the card on this disk is believed to be the newest. */
   readonly graceMs?: () => number;
+  /** {@link Discovery.refusals} has a new entry. */
+  readonly onRefusal?: () => void;
   /** In place of the machine's, where many nodes share a process. */
   readonly transport?: Transport;
   readonly versions?: typeof readVersions;
@@ -68,7 +72,7 @@ export interface Discovery {
   readonly instance: string;
 }
 
-/** A restored disk, a busy port and a silenced node cause no event. */
+/** For the end of a clone's wait. */
 const LOOK_MS = 5_000;
 const GRACE_MS = 10_000;
 
@@ -79,11 +83,12 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const wallClock = deps.wallClock ?? clock.wallClock;
   const random = deps.random ?? Math.random;
   const instance = deps.instance ?? randomBytes(8).toString('hex');
-  const refusals = createRefusals({ log, now, wallClock });
+  const refusals = createRefusals({ log, now, wallClock, onNew: deps.onRefusal });
   const clones = createClones({ instance, file: path.join(paths.state, 'duplicate.json'), log, now });
   const addressesHeard = createAddressesHeard(now, random);
   const keyring = createKeyring();
-  const last: LastPass = { known: new Set(), voters: [], port: 0 };
+  const addressesOf = lastResult(addressesOn);
+  const last: LastPass = { voters: [], port: 0 };
   const keys = (view: View): readonly DiscoveryKey[] => {
     const key = view.get('clusterKey');
     return key === undefined || deps.silent?.() ? [] : keyring(keysInUse(key));
@@ -109,7 +114,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     metOurself: clones.met,
     toldDuplicate: (address, by) => rumours.heard(address, by),
     admit: (peer) => cards.admit(peer),
-    isKnown: (address) => last.known.has(address),
+    isKnown: (address) => addressesOf(last.current?.get('cards')).has(address),
     transport: deps.transport,
   });
   const rumours = createRumours({
@@ -119,6 +124,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     believed: clones.told,
   });
   const liveness = createLiveness(() => channel);
+  let pastChanged = () => {};
   const cards = createCards({
     stateFolder: paths.state,
     log,
@@ -128,6 +134,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     self,
     liveness,
     refusals,
+    onPast: () => pastChanged(),
   });
   const past = createOwnPast();
   const ownCard = ownCardController({
@@ -159,7 +166,12 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
         moreJoins: deps.moreJoins,
       }),
       invalidKeyController(),
-      ownCard,
+      {
+        ...ownCard,
+        subscribe(changed) {
+          pastChanged = changed;
+        },
+      },
       cards.controller,
     ],
     channel,
@@ -176,8 +188,6 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
 interface LastPass {
   current?: View;
   seen?: ChannelSelf | undefined;
-  /** Addresses of the nodes whose cards we have. */
-  known: ReadonlySet<string>;
   voters: readonly string[];
   port: number;
 }
@@ -190,16 +200,25 @@ function channelController(
 ): Controller {
   return {
     name: 'peer-channel',
-    inputs: ['facts', 'clusterKey', 'ownCard', 'registry', 'consensus', 'cards'],
+    inputs: ['facts', 'clusterKey', 'ownCard', 'registry', 'consensus'],
     outputs: [],
     whileHalted: true,
+    reads: ({ get }) => {
+      const { tokens, admission, evicted } = get('registry') ?? {};
+      return [
+        get('facts'),
+        get('clusterKey'),
+        get('ownCard'),
+        tokens,
+        admission,
+        evicted,
+        get('consensus')?.lastVoters,
+      ];
+    },
     async reconcile(view): Promise<Outcome> {
       last.current = view;
       last.seen = selfFrom(view, keys(view));
       const wanted = view.get('facts')?.settings.settings?.discovery.port;
-      last.known = new Set(
-        (view.get('cards') ?? []).flatMap(({ card, address = '' }) => [...card.addresses, address]),
-      );
       last.voters = view.get('consensus')?.lastVoters ?? last.voters;
       if (last.seen === undefined || wanted === undefined || last.seen.keys.length === 0) {
         await channel.stop();
@@ -207,7 +226,7 @@ function channelController(
       }
       last.port = wanted;
       await channel.start(last.port);
-      return { againMs: LOOK_MS };
+      return {};
     },
     close: () => channel.stop(),
   };
@@ -227,9 +246,14 @@ function clonesController(clones: Clones): Controller {
       loaded = true;
       clones.setMember((view.get('consensus')?.place ?? 'none') !== 'none' && !clones.isClone());
       await clones.save();
-      return { conditions: clones.conditions(), againMs: LOOK_MS };
+      return clones.isClone() ? { conditions: clones.conditions(), againMs: LOOK_MS } : {};
     },
   };
+}
+
+/** Of the nodes whose cards we have. */
+function addressesOn(cards: readonly KnownCard[] | undefined): ReadonlySet<string> {
+  return new Set(cards?.flatMap(({ card, address = '' }) => [...card.addresses, address]));
 }
 
 function selfFrom(view: View, keys: readonly DiscoveryKey[]): ChannelSelf | undefined {

@@ -3,12 +3,13 @@ import { test } from 'node:test';
 import { isUsable } from '../../../settings/ip-address.ts';
 import { broadcastOf, inNetwork } from '../../../settings/ipv4.ts';
 import { createLog } from '../../base/log.ts';
+import { randomFrom } from '../../testing/random.ts';
 import type { Contact, KnownCard, Member } from '../engine/resources.ts';
 import { beaconKey, decodeBeacon, encodeBeacon } from './beacon.ts';
 import { beat, startRhythm } from './beacon-schedule.ts';
 import { afterCall, planCalls } from './calls.ts';
 import { judge } from './clones.ts';
-import { ageContacts, BEACON_AGE_MS, NO_CONTACTS, noteContact, publish } from './contacts.ts';
+import { ageContacts, BEACON_AGE_MS, isNews, NO_CONTACTS, noteContact, publish } from './contacts.ts';
 import { joinsOf, splitAddress } from './joins.ts';
 import { lanLinks } from './links.ts';
 import { createRefusals } from './refusals.ts';
@@ -81,6 +82,61 @@ test('beacons are sent each second at first and while alone, later every 10 to 3
     return beat(next, { alive: 1, settled, nowMs: 1_000, random: 0.5 }).beacon;
   };
   assert.deepEqual([second(false), second(true)], [true, false]);
+});
+
+test('a cluster of any size sends a beacon every five seconds, also after it has shrunk', () => {
+  for (const nodes of [2, 5, 50, 1_000]) {
+    const random = randomFrom(nodes);
+    let beacons = 0;
+    for (let node = 0; node < nodes; node++) {
+      let rhythm = startRhythm(0);
+      while (rhythm.beaconMs < 200_000 * nodes) {
+        rhythm = beat(rhythm, {
+          alive: nodes - 1,
+          settled: true,
+          nowMs: rhythm.beaconMs,
+          random: random.next(),
+        }).next;
+        beacons += 1;
+      }
+    }
+    const gapMs = (200_000 * nodes) / beacons;
+    assert.ok(gapMs > 4_500 && gapMs < 5_500, `${nodes} nodes: ${gapMs}`);
+  }
+  const { next } = beat(startRhythm(0), { alive: 999, settled: true, nowMs: 0, random: 0.5 });
+  assert.equal(beat(next, { alive: 1, settled: true, nowMs: 1, random: 0.5 }).againMs, 10_000);
+});
+
+test("a living member's beacon is no news and does not age, a failed member's is and does", () => {
+  const [first, later] = [0, 200_000].map((heardMs) => contact(1, { id: 'b', heardMs }));
+  const [living, nobody] = [new Map([['b', first.address]]), new Map()];
+  const table = noteContact(NO_CONTACTS, first);
+  assert.deepEqual([isNews(table, later, living), isNews(table, later, nobody)], [false, true]);
+  assert.deepEqual([isNews(NO_CONTACTS, first, nobody), isNews(table, first, nobody)], [true, false]);
+  const sizes = [living, nobody, new Map([['b', '10.0.0.9']])].map(
+    (it) => ageContacts(table, 200_000, it).size,
+  );
+  assert.deepEqual(sizes, [1, 0, 0]);
+  const heard = noteContact(table, later);
+  assert.deepEqual([publish(heard, [first], living), publish(heard, [first], nobody)], [[first], [later]]);
+});
+
+test('a patient node calls a stranger only when no card has come by itself', () => {
+  const base = {
+    ownId: 'me',
+    members: [],
+    cards: new Map(),
+    attempts: new Map(),
+    running: new Set(),
+    peerPort: 7947,
+  };
+  const waiting = { ...base, contacts: [contact(1, { id: 'b' })], patienceMs: 4_000 };
+  const { calls, againMs, wantedSince } = planCalls({ ...waiting, nowMs: 1_000 });
+  assert.deepEqual([calls, againMs], [[], 4_000]);
+  assert.equal(planCalls({ ...waiting, wantedSince, nowMs: 5_000 }).calls.length, 1);
+  const members = [{ id: 'b', status: 'alive', tags: { card: 'h' } }];
+  const cards = new Map([['b', { card: { id: 'b' }, hash: 'h' }]]);
+  assert.deepEqual(planCalls({ ...waiting, members, cards, wantedSince, nowMs: 5_000 }).calls, []);
 });
 
 test('of two runs with one identity, exactly one keeps it, whatever their ages', () => {

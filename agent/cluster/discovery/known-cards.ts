@@ -18,6 +18,8 @@ interface Proof {
 /** Bounds memory, and what a member gone bad can make us keep. */
 export const MOST_CARDS = 2_000;
 
+/** A third of the time after which a node outside of gossip proves its presence again. */
+const SAME_PROOF_MS = 5_000;
 /** So that an answer with its envelope stays below the limit of a body. */
 const PAGE_BYTES = 48 * 1024;
 
@@ -77,6 +79,13 @@ export function learn(table: CardTable, believed: Believed, proof: Proof | undef
   return next;
 }
 
+/** Whether a proof adds anything: a node that calls every second must not change the table each time. Pure. */
+export function isNewProof(table: CardTable, { card, hash }: Believed, { address, nowMs }: Proof): boolean {
+  const before = table.get(card.id);
+  const isSame = before?.hash === hash && before.address === address;
+  return !isSame || nowMs - (before.provenMs ?? Number.NEGATIVE_INFINITY) >= SAME_PROOF_MS;
+}
+
 function longestSilent(table: CardTable): string {
   let silent = { id: '', sinceMs: Number.POSITIVE_INFINITY };
   for (const [id, { provenMs = Number.NEGATIVE_INFINITY }] of table) {
@@ -87,8 +96,7 @@ function longestSilent(table: CardTable): string {
 
 /** The same table without some nodes. Pure. */
 export function without(table: CardTable, ids: ReadonlySet<string>): CardTable {
-  const kept = [...table].filter(([id]) => !ids.has(id));
-  return kept.length === table.size ? table : new Map(kept);
+  return [...ids].some((id) => table.has(id)) ? new Map([...table].filter(([id]) => !ids.has(id))) : table;
 }
 
 export function hashesOf(table: CardTable): readonly string[] {
@@ -97,9 +105,10 @@ export function hashesOf(table: CardTable): readonly string[] {
 
 /** Equal on two nodes exactly when they know the same cards, their own included. Pure. */
 export function digestOf(hashes: Iterable<string>): string {
-  const hash = createHash('sha256');
-  for (const one of [...hashes].sort()) hash.update(one);
-  return hash.digest('hex').slice(0, 16);
+  return createHash('sha256')
+    .update([...hashes].sort().join(''))
+    .digest('hex')
+    .slice(0, 16);
 }
 
 /**

@@ -1,12 +1,16 @@
 import { bitsOf, isUsable, sameAddress } from '../../../settings/ip-address.ts';
 import { broadcastOf } from '../../../settings/ipv4.ts';
 import type { Interface } from '../../base/host/links.ts';
-import { links as gateway } from '../../base/host.ts';
+import type { KernelWatch } from '../../base/host/netlink.ts';
+import { links as gateway, netlink } from '../../base/host.ts';
 import type { Controller, Outcome } from '../engine/controller.ts';
 import type { Link, LinkAddress } from '../engine/resources.ts';
 
-/** How long a changed address may go unnoticed. */
+/** How long a changed address may go unnoticed where the kernel does not report it. */
 const LOOK_MS = 2_000;
+const WATCHED_MS = 30_000;
+/** Each pod that starts brings an interface, in several steps. */
+const REST_MS = 250;
 
 /**
  * Interfaces by which no LAN is reached, by name: tunnels, and the bridges and ends of containers and virtual
@@ -17,14 +21,19 @@ const LOOK_MS = 2_000;
 const NOT_A_LAN =
   /^(lo|(wg|tun|tap|veth|vnet|virbr|docker|podman|cni|flannel|cilium|cali|lxc|lxdbr|kube-|nerdctl|tailscale|dummy|ifb|ip6tnl).*|(sit|gre|gretap)\d.*|br-[0-9a-f]{12})$/;
 
-/** Writes `links`: the interfaces that lead to a LAN, looked at every two seconds. */
+/** Writes `links`: the interfaces that lead to a LAN. */
 export function linksController(deps: { readonly interfaces?: () => readonly Interface[] } = {}): Controller {
   const interfaces = deps.interfaces ?? (() => gateway.interfaces(NOT_A_LAN));
+  let watch: KernelWatch | undefined;
   return {
     name: 'links',
     inputs: ['facts'],
     outputs: ['links'],
     whileHalted: true,
+    subscribe(changed) {
+      if (deps.interfaces === undefined) watch = netlink.watchInterfaces(changed);
+    },
+    close: async () => watch?.close(),
     reconcile: async (view): Promise<Outcome> => {
       const settings = view.get('facts')?.settings.settings;
       const found = interfaces();
@@ -32,7 +41,8 @@ export function linksController(deps: { readonly interfaces?: () => readonly Int
       return {
         outputs: { links },
         conditions: links.length > 0 ? [] : [noLink(found)],
-        againMs: LOOK_MS,
+        againMs: watch === undefined || links.length === 0 ? LOOK_MS : WATCHED_MS,
+        restMs: links.length === 0 ? 0 : REST_MS,
       };
     },
   };

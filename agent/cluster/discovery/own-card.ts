@@ -4,6 +4,7 @@ import { nodeName } from '../../base/config/name.ts';
 import type { Settings } from '../../base/config/settings.ts';
 import { AgentError } from '../../base/errors.ts';
 import { files, network } from '../../base/host.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Card } from '../../base/records/card.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
@@ -23,8 +24,15 @@ import { readVersions, type Versions } from './versions.ts';
 /** We wrote our own card: it needs no checks. */
 export function ownCardOf(view: Pick<View, 'get'>): Card | undefined {
   const signed = view.get('ownCard');
-  return signed && (JSON.parse(Buffer.from(signed.body, 'base64').toString('utf8')) as Card);
+  return (
+    signed &&
+    ownCards.getOrInsertComputed(signed, ({ body }) =>
+      JSON.parse(Buffer.from(body, 'base64').toString('utf8')),
+    )
+  );
 }
+
+const ownCards = new WeakMap<SignedCard, Card>();
 
 /** Of every node that this one knows, itself first. */
 export function allCardsOf(view: Pick<View, 'get'>): readonly Card[] {
@@ -52,7 +60,7 @@ interface OwnCardDeps {
 
 /** While an engine is missing: it may be installed. */
 const ASK_AGAIN_MS = 60_000;
-/** Others may have shown us a newer version of our card. */
+/** For a clock that was set, a new host key or host name. */
 const LOOK_MS = 10_000;
 const AWAITED_MS = 250;
 const DAY_MS = 86_400_000;
@@ -77,12 +85,22 @@ export function ownCardController(deps: OwnCardDeps): Controller {
   let madeMs = Number.NEGATIVE_INFINITY;
   let signed: { readonly card: Card; readonly keyMark: string; readonly value: SignedCard } | undefined;
   let versions: Versions | undefined;
+  let first: Promise<Versions> | undefined;
+  const askVersions = () => (deps.versions ?? readVersions)(deps.configFolder);
   let askedMs = Number.NEGATIVE_INFINITY;
+  const hostKeyAt = lastResult((_mark: string | undefined) => readHostKey(deps.hostKeyFile));
   return {
     name: 'own-card',
     inputs: ['facts', 'clusterKey', 'links', 'mesh', 'consensus'],
     outputs: ['ownCard'],
     whileHalted: true,
+    reads: ({ get }) => [
+      get('facts'),
+      get('clusterKey'),
+      get('links'),
+      get('mesh')?.address,
+      get('consensus')?.genesis,
+    ],
     async reconcile(view): Promise<Outcome> {
       const facts = view.get('facts');
       const identity = facts?.identity;
@@ -92,13 +110,15 @@ export function ownCardController(deps: OwnCardDeps): Controller {
       if (!identity || identity instanceof AgentError) return {};
       // The last card stays while this node has nothing newer to say: a halted node has no place in the mesh.
       const said = signed?.card.id === identity.id ? { outputs: { ownCard: signed.value } } : {};
+      // While the mesh comes up.
+      if (key !== undefined) first ??= askVersions();
       if (!settings || !meshAddress || !key) return said;
       // Not there yet, or too slow to say so while much else started: once more, as those of one release vote.
       const incomplete = [versions?.serf, versions?.etcd].some(
         (each) => each === 'missing' || each === 'unknown',
       );
       if (versions === undefined || (incomplete && deps.now() - askedMs >= ASK_AGAIN_MS)) {
-        versions = await (deps.versions ?? readVersions)(deps.configFolder);
+        versions = await ((versions === undefined && first) || askVersions());
         askedMs = deps.now();
       }
       if (!lastKnown) {
@@ -120,7 +140,7 @@ export function ownCardController(deps: OwnCardDeps): Controller {
         bootedAt: steadyBootedAt(last?.bootedAt, bootedAtMs()),
         knowsCore: true,
         knowsQuietAcks: true,
-        hostKey: await readHostKey(deps.hostKeyFile),
+        hostKey: await hostKeyAt(files.markOf(deps.hostKeyFile)),
       };
       const before = last?.id === identity.id ? last : undefined;
       const seen = deps.seenSequence();

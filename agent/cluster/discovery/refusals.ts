@@ -33,6 +33,8 @@ interface RefusalDeps {
   /** Monotonic ms. */
   readonly now: () => number;
   readonly wallClock: () => Date;
+  /** A peer is refused for the first time, or for another reason. */
+  readonly onNew?: (() => void) | undefined;
 }
 
 const MOST_PEERS = 256;
@@ -41,7 +43,7 @@ const MINUTE_MS = 60_000;
 const LINES_A_MINUTE = 60;
 
 /** Remembers who was refused: at most 256 pairs of peer and code, the latest. */
-export function createRefusals({ log, now, wallClock }: RefusalDeps): Refusals {
+export function createRefusals({ log, now, wallClock, onNew }: RefusalDeps): Refusals {
   const known = new Map<string, Kept>();
   let minuteMs = Number.NEGATIVE_INFINITY;
   let lines = 0;
@@ -74,6 +76,7 @@ export function createRefusals({ log, now, wallClock }: RefusalDeps): Refusals {
       });
       const [oldest] = known.keys();
       if (known.size > MOST_PEERS && oldest !== undefined) known.delete(oldest);
+      if (before === undefined) onNew?.();
     },
     list: () => {
       const iso = wallTimes(now(), wallClock());

@@ -95,6 +95,9 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
     async observe(name, more) {
       const known = seen.get(name);
       const lives = known !== undefined && children.isRunning(known);
+      // Most nodes never start etcd.
+      if (!lives && (files.markOf(recordOf(name)) ?? files.markOf(logOf(name))) === undefined)
+        return { state: 'stopped', lastLines: [] };
       const record = lives ? known : await load(name);
       const runs = lives || (record !== undefined && children.isRunning(record));
       const lastLines = runs && more === undefined ? [] : await logs.lastLines(logOf(name), 20);

@@ -169,3 +169,47 @@ test('an urgent input ends a pause', async (t) => {
   store.set('mesh', MESH);
   await eventually(() => passes === 2);
 });
+
+test('a change of what a controller does not read causes no pass, and other news does', async (t) => {
+  const seen: unknown[] = [];
+  let changed = () => {};
+  const { store } = engineFor(t, [
+    {
+      name: 'reader',
+      inputs: ['mesh'],
+      outputs: [],
+      reads: ({ get }) => [get('mesh')?.address],
+      subscribe(call) {
+        changed = call;
+      },
+      async reconcile(view) {
+        seen.push(view.get('mesh')?.mtu);
+        return {};
+      },
+    },
+  ]);
+  store.set('mesh', { ...MESH, mtu: 1 });
+  await eventually(() => seen.includes(1));
+  store.set('mesh', { ...MESH, mtu: 2 });
+  await delay(50);
+  store.set('mesh', { ...MESH, mtu: 3, address: '10.42.0.2' });
+  await eventually(() => seen.includes(3));
+  changed();
+  await eventually(() => seen.length > 3);
+  assert.deepEqual(seen, [undefined, 1, 3, 3]);
+});
+
+test('a halt that is told removes the outputs at once', async (t) => {
+  let halted = false;
+  const writer = {
+    name: 'writer',
+    inputs: [],
+    outputs: ['mesh'],
+    reconcile: async () => ({ outputs: { mesh: MESH } }),
+  };
+  const { store, engine } = engineFor(t, [writer], () => halted);
+  await eventually(() => store.get('mesh') !== undefined);
+  halted = true;
+  engine.checkHalt();
+  assert.equal(store.get('mesh'), undefined);
+});

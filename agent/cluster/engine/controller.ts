@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { slackOf } from '../../base/config/steps.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import { conditionOf, type FoundCondition } from '../../node/status/status.ts';
+import { type Bell, createBell } from './bell.ts';
 import type { Resources } from './resources.ts';
 import { DEFAULT_POLICY, failed, mayTry, NO_FAILURES, pauseOf } from './restart.ts';
 import type { Store } from './store.ts';
@@ -33,6 +35,10 @@ export interface Controller {
   readonly urgent?: readonly (keyof Resources)[];
   /** What is urgent in the other inputs, as text: the rest ends when it differs. Called for each change, so it is cheap. */
   urgentIn?(view: Pick<View, 'get'>): string;
+  /** All that a pass reads of its inputs. A change that leaves these values equal causes no pass. */
+  reads?(view: Pick<View, 'get'>): readonly unknown[];
+  /** Called once, with a function that reports a change that is no resource. It waits for the rest, as inputs do. */
+  subscribe?(changed: () => void): void;
   /** @param signal aborts when the agent stops or the pass takes more than `timeoutMs` */
   reconcile(view: View, signal: AbortSignal): Promise<Outcome>;
   /** When the agent stops in order, after the last pass or its time. Engines (Serf, etcd, the mesh) keep running. */
@@ -54,12 +60,16 @@ interface EngineInputs {
   readonly halted: () => boolean;
   /** End the process: a pass ignores its abort, and the next one must not run beside it. */
   readonly giveUp: (reason: string) => void;
+  /** {@link Engine.conditions} has changed, or a halt has begun or ended. */
+  readonly onConditions?: () => void;
 }
 
 /** Why the controllers stop although the process goes on, with new ones. */
 export const AGAIN = 'again';
 
 const HALTED_MS = 1_000;
+/** For a halt that neither a pass nor {@link Engine.checkHalt} has shown. */
+const UNTOLD_HALT_MS = 5_000;
 const PASS_MS = 60_000;
 /** What a pass has begun has limits of its own, which are over by then. */
 const ABORTED_MS = 60_000;
@@ -76,6 +86,8 @@ export interface View {
 export interface Engine {
   /** All conditions of all controllers, in the controllers' order. */
   conditions(): readonly FoundCondition[];
+  /** Something other than a pass may have begun or ended a halt. */
+  checkHalt(): void;
   /** Settles when all controllers have ended after the signal. */
   readonly done: Promise<void>;
 }
@@ -86,7 +98,7 @@ export interface Engine {
  * @throws Error when two controllers have one output
  */
 export function runControllers(inputs: EngineInputs): Engine {
-  const { controllers, store, halted } = inputs;
+  const { controllers, store, halted, stop, onConditions } = inputs;
   const writers = new Map<keyof Resources, string>();
   for (const { name, outputs } of controllers) {
     for (const output of outputs) {
@@ -97,30 +109,38 @@ export function runControllers(inputs: EngineInputs): Engine {
   }
   const conditions = new Map<string, readonly FoundCondition[]>();
   const rests = ({ whileHalted }: Controller) => whileHalted !== true && halted();
-  const bells = new Map(controllers.map((controller) => [controller, createBell()]));
+  const bells = new Map(controllers.map((controller) => [controller, createBell(stop)]));
+  let wasHalted = false;
+  // At once, also while a pass of before is under way or a controller waits for its next one.
+  const checkHalt = () => {
+    if (halted() === wasHalted) return;
+    wasHalted = !wasHalted;
+    for (const controller of controllers.filter(rests)) {
+      conditions.delete(controller.name);
+      for (const output of controller.outputs) store.remove(output);
+    }
+    for (const bell of bells.values()) bell.ring();
+    onConditions?.();
+  };
+  const passed = (name: string, found: readonly FoundCondition[]) => {
+    const before = conditions.get(name) ?? [];
+    conditions.set(name, found);
+    if (found.length + before.length > 0 && !isDeepStrictEqual(before, found)) onConditions?.();
+    checkHalt();
+  };
   const loops = [...bells].map(([controller, bell]) =>
     loop(
       controller,
       inputs,
       bell,
       () => rests(controller),
-      (found) => conditions.set(controller.name, found),
+      (found) => passed(controller.name, found),
     ),
   );
-  let wasHalted = false;
-  // At once, also while a pass of before is under way or a controller waits for its next one.
-  const stopLooking = clock.aboutEvery(HALTED_MS, () => {
-    if (halted() !== wasHalted) for (const bell of bells.values()) bell.ring();
-    wasHalted = halted();
-    if (!wasHalted) return;
-    for (const controller of controllers.filter(rests)) {
-      conditions.delete(controller.name);
-      for (const output of controller.outputs) store.remove(output);
-      bells.get(controller)?.ring();
-    }
-  });
+  const stopLooking = clock.aboutEvery(UNTOLD_HALT_MS, checkHalt);
   return {
     conditions: () => controllers.flatMap(({ name }) => conditions.get(name) ?? []),
+    checkHalt,
     done: Promise.all(loops).then(stopLooking),
   };
 }
@@ -132,18 +152,32 @@ async function loop(
   rests: () => boolean,
   found: (conditions: readonly FoundCondition[]) => void,
 ): Promise<void> {
-  let urgent = controller.urgentIn?.(store);
-  const unwatch = store.watch(controller.inputs, () => {
-    const before = urgent;
-    urgent = controller.urgentIn?.(store);
-    if (urgent === before) bell.change();
-    else bell.ring();
-  });
-  const unwatchUrgent = store.watch(controller.urgent ?? [], bell.ring);
   const view: View = {
     get: (name) => store.get(name),
     nudge: bell.ring,
   };
+  /** As of the start of the last pass, or of the last change since. */
+  let read: readonly unknown[] | undefined;
+  const ifRead = (call: () => void) => () => {
+    const before = read;
+    read = controller.reads?.(view);
+    if (read === undefined || !isDeepStrictEqual(read, before)) call();
+  };
+  let urgency = controller.urgentIn?.(view);
+  const changed = () => {
+    const before = urgency;
+    urgency = controller.urgentIn?.(view);
+    if (urgency === before) bell.change();
+    else bell.ring();
+  };
+  const { inputs, urgent = [] } = controller;
+  const unwatch = store.watch(
+    inputs.filter((name) => !urgent.includes(name)),
+    ifRead(changed),
+  );
+  const unwatchUrgent = store.watch(urgent, ifRead(bell.ring));
+  controller.subscribe?.(bell.change);
+  const limited = createLimit(controller, view, stop, giveUp);
   let restart = NO_FAILURES;
   let lastFailure = '';
   const tell = (error: unknown) => {
@@ -163,10 +197,11 @@ async function loop(
       continue;
     }
     bell.reset();
+    read ??= controller.reads?.(view);
     let againMs: number | undefined;
     let restMs = 0;
     try {
-      const outcome = await limited(controller, view, stop, tell, giveUp);
+      const outcome = await limited(tell);
       if (rests()) continue;
       for (const output of controller.outputs) {
         const value = outcome.outputs?.[output];
@@ -186,8 +221,7 @@ async function loop(
       await clock.pause(againMs, stop);
       continue;
     }
-    againMs &&= clock.coalesced(againMs);
-    await bell.wait(againMs, Math.min(restMs, againMs ?? restMs), stop);
+    await bell.wait(againMs, restMs);
   }
   unwatch();
   unwatchUrgent();
@@ -195,49 +229,50 @@ async function loop(
 }
 
 /**
- * Run one pass to its end: a pass that takes too long is aborted, and its end awaited.
- *
- * @param late told at once when it takes too long
- * @throws Error when it took too long, whatever came of it; also when the process ends and it does not
+ * @returns runs one pass to its end: a pass that takes too long is aborted, `late` is told at once, and its end is awaited.
+ *   It throws when the pass took too long, whatever came of it; also when the process ends and the pass does not.
  */
-async function limited(
+function createLimit(
   controller: Controller,
   view: View,
   stop: AbortSignal,
-  late: (error: Error) => void,
   giveUp: (reason: string) => void,
-): Promise<Outcome> {
+) {
   const { name, timeoutMs = PASS_MS, abortedMs = ABORTED_MS } = controller;
-  const limit = new AbortController();
-  const last = Promise.withResolvers<never>();
-  const onStop = () => {
-    limit.abort(stop.reason);
-    if (stop.reason !== AGAIN) clock.after(LAST_MS, () => last.reject(new Error(`${name} did not stop`)));
+  let onStop: (() => void) | undefined;
+  stop.addEventListener('abort', () => onStop?.(), { once: true });
+  return async (late: (error: Error) => void): Promise<Outcome> => {
+    const limit = new AbortController();
+    const pass = Promise.withResolvers<Outcome>();
+    onStop = () => {
+      limit.abort(stop.reason);
+      if (stop.reason !== AGAIN) clock.after(LAST_MS, () => pass.reject(new Error(`${name} did not stop`)));
+    };
+    let tooLong: Error | undefined;
+    let cancel = clock.after(timeoutMs, () => {
+      tooLong = new Error(`not finished after ${timeoutMs / 1000} s`);
+      limit.abort(tooLong);
+      late(tooLong);
+      // A new agent would only add to the load of a slow machine.
+      const patienceMs = abortedMs * slackOf(view.get('timers'));
+      cancel = clock.after(patienceMs, () =>
+        giveUp(
+          `${name} was aborted after ${timeoutMs / 1000} s and is still running ${patienceMs / 1000} s later`,
+        ),
+      );
+    });
+    try {
+      controller.reconcile(view, limit.signal).then(pass.resolve, pass.reject);
+      const outcome = await pass.promise;
+      if (tooLong === undefined) return outcome;
+    } catch (error) {
+      if (tooLong === undefined) throw error;
+    } finally {
+      cancel();
+      onStop = undefined;
+    }
+    throw tooLong;
   };
-  stop.addEventListener('abort', onStop, { once: true });
-  let tooLong: Error | undefined;
-  let cancel = clock.after(timeoutMs, () => {
-    tooLong = new Error(`not finished after ${timeoutMs / 1000} s`);
-    limit.abort(tooLong);
-    late(tooLong);
-    // A new agent would only add to the load of a slow machine.
-    const patienceMs = abortedMs * slackOf(view.get('timers'));
-    cancel = clock.after(patienceMs, () =>
-      giveUp(
-        `${name} was aborted after ${timeoutMs / 1000} s and is still running ${patienceMs / 1000} s later`,
-      ),
-    );
-  });
-  try {
-    const outcome = await Promise.race([controller.reconcile(view, limit.signal), last.promise]);
-    if (tooLong === undefined) return outcome;
-  } catch (error) {
-    if (tooLong === undefined) throw error;
-  } finally {
-    cancel();
-    stop.removeEventListener('abort', onStop);
-  }
-  throw tooLong;
 }
 
 function failureOf(name: string, error: unknown): FoundCondition {
@@ -247,53 +282,5 @@ function failureOf(name: string, error: unknown): FoundCondition {
     state: 'failed',
     summary: `${name} failed: ${error instanceof Error ? error.message : String(error)}`,
     endedBy: 'see journalctl -u node-agent; the agent retries automatically',
-  };
-}
-
-type Bell = ReturnType<typeof createBell>;
-
-/** One bell per loop: a ring during a pass ends the next wait at once. */
-function createBell() {
-  let rung = false;
-  let changed = false;
-  let resting = false;
-  let wake: (() => void) | undefined;
-  // There are many passes each second: this spends no abort controllers and no exceptions on them.
-  const sleep = (ms: number, stop: AbortSignal): Promise<void> =>
-    new Promise((resolve) => {
-      const end = () => {
-        cancel();
-        stop.removeEventListener('abort', end);
-        wake = undefined;
-        resolve();
-      };
-      const cancel = clock.after(ms, end);
-      stop.addEventListener('abort', end, { once: true });
-      wake = end;
-    });
-  return {
-    ring: () => {
-      rung = true;
-      wake?.();
-    },
-    /** An input changed: heard only once the rest is over. */
-    change: () => {
-      changed = true;
-      if (!resting) wake?.();
-    },
-    reset: () => {
-      rung = false;
-      changed = false;
-    },
-    /** @param ms until the next pass when nothing happens; undefined: no limit */
-    wait: async (ms: number | undefined, restMs: number, stop: AbortSignal): Promise<void> => {
-      if (restMs > 0 && !rung && !stop.aborted) {
-        resting = true;
-        await sleep(restMs, stop);
-        resting = false;
-      }
-      if (rung || changed || stop.aborted) return;
-      await sleep(ms === undefined ? 2 ** 31 - 1 : Math.max(0, ms - restMs), stop);
-    },
   };
 }

@@ -7,8 +7,8 @@ import type { UnitName, UnitSpec, UnitState, Units } from './units.ts';
 
 const DIGEST_BYTES = 128;
 const CALL_MS = 30_000;
-/** How long a unit that an operator starts manually may go unnoticed. */
-const IDLE_MS = 30_000;
+/** How long a unit that an operator starts manually may go unnoticed, where {@link invocationOf} does not show it. */
+const IDLE_MS = 600_000;
 
 /** systemd.exec(5): the properties that `systemctl show` prints. */
 const PROPERTIES = ['ActiveState', 'MainPID', 'ExecMainCode', 'ExecMainStatus', 'InvocationID'] as const;
@@ -32,7 +32,10 @@ export function systemdUnits(run: string): Units {
   /** The process of a unit that runs: while it lives, systemd need not be asked. */
   const alive = new Map<UnitName, Child & { configDigest: string | undefined }>();
   /** Units that do not run, as most nodes' etcd: only we start them, so that systemd need not be asked each time. */
-  const idle = new Map<UnitName, { readonly state: UnitState; readonly untilMs: number }>();
+  const idle = new Map<
+    UnitName,
+    { readonly state: UnitState; readonly untilMs: number; readonly mark: string | undefined }
+  >();
   /** So that a look that began before a start does not outlast it. */
   let starts = 0;
 
@@ -85,7 +88,8 @@ export function systemdUnits(run: string): Units {
       }
       alive.delete(name);
       const rest = idle.get(name);
-      if (rest !== undefined && clock.monotonicMs() < rest.untilMs) return rest.state;
+      const mark = files.markOf(invocationOf(name));
+      if (rest !== undefined && rest.mark === mark && clock.monotonicMs() < rest.untilMs) return rest.state;
       const before = starts;
       const shown = await show(name);
       const state = stateFrom(shown);
@@ -97,7 +101,7 @@ export function systemdUnits(run: string): Units {
       const found = { ...state, configDigest, lastLines };
       idle.delete(name);
       if (state.state === 'stopped' && starts === before) {
-        idle.set(name, { state: found, untilMs: clock.monotonicMs() + IDLE_MS });
+        idle.set(name, { state: found, mark, untilMs: clock.monotonicMs() + IDLE_MS });
       }
       return found;
     },
@@ -199,6 +203,11 @@ async function journal(name: UnitName): Promise<string[]> {
 
 function systemctl(verb: string, name: UnitName, timeoutMs = CALL_MS) {
   return programs.run(['/usr/bin/systemctl', verb, unitOf(name)], { timeoutMs });
+}
+
+/** systemd keeps this link for journald while a unit is active. */
+function invocationOf(name: UnitName): string {
+  return `/run/systemd/units/invocation:${unitOf(name)}`;
 }
 
 function unitOf(name: UnitName): string {

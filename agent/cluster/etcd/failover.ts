@@ -16,6 +16,8 @@ export interface Failover {
   worked(endpoint: string): void;
   /** Whether its last call failed, and that of another endpoint did not. */
   isSuspect(endpoint: string): boolean;
+  /** Called when that may have changed, by any client with the same suspects, until the returned function is called. */
+  onSuspects(call: () => void): () => void;
 }
 
 /** Between two rounds over all endpoints while there is no leader. */
@@ -23,6 +25,8 @@ const ROUND_MS = 150;
 
 /** A machine that lost its power takes a write and says nothing: probe one that has been silent for so long. */
 const FRESH_MS = 5_000;
+
+const listenersOf = new WeakMap<Set<string>, Set<() => void>>();
 
 /** @param probe a read that changes nothing */
 export function createFailover(
@@ -35,7 +39,15 @@ export function createFailover(
   const successes = new Map<string, number>();
   const isFresh = (endpoint: string) =>
     clock.monotonicMs() - (successes.get(endpoint) ?? Number.NEGATIVE_INFINITY) < FRESH_MS;
+  const listeners = listenersOf.getOrInsert(suspects, new Set());
+  const tell = () => {
+    for (const call of [...listeners]) call();
+  };
   const self: Failover = {
+    onSuspects: (call) => {
+      listeners.add(call);
+      return () => listeners.delete(call);
+    },
     ranked: () => {
       const listed = endpoints();
       for (const times of [failures, successes])
@@ -46,9 +58,10 @@ export function createFailover(
     failed: (endpoint) => {
       suspects.add(endpoint);
       failures.set(endpoint, clock.monotonicMs());
+      tell();
     },
     worked: (endpoint) => {
-      suspects.delete(endpoint);
+      if (suspects.delete(endpoint)) tell();
       failures.delete(endpoint);
       successes.set(endpoint, clock.monotonicMs());
     },

@@ -152,7 +152,9 @@ function guardQuiet(
   /** The newest change that the member knew at the last look; the watch has until the next look to bring it. */
   let due = 0n;
   let looking = false;
+  let isSuspected = false;
   const look = async () => {
+    isSuspected = false;
     if (isOpen && failover.isSuspect(endpoint)) return connection.abort();
     if (looking || held || clock.monotonicMs() - heardMs < QUIET_MS) return;
     looking = true;
@@ -171,7 +173,27 @@ function guardQuiet(
       looking = false;
     }
   };
-  const end = clock.aboutEvery(1_000, () => void look());
+  // One timer for each quiet time, however many events come meanwhile.
+  let cancel = () => {};
+  const lookIn = (ms: number) => {
+    cancel();
+    cancel = clock.afterIfRunning(clock.coalesced(Math.ceil(ms / 1_000) * 1_000), () => {
+      const leftMs = heardMs + QUIET_MS - clock.monotonicMs();
+      lookIn(leftMs > 0 ? leftMs : QUIET_MS);
+      void look();
+    });
+  };
+  lookIn(QUIET_MS);
+  // After a second: a call that a busy member answers late is followed by one that works.
+  const unlisten = failover.onSuspects(() => {
+    if (isSuspected || !failover.isSuspect(endpoint)) return;
+    isSuspected = true;
+    lookIn(1_000);
+  });
+  const end = () => {
+    cancel();
+    unlisten();
+  };
   return {
     heard: (revision: bigint | undefined) => {
       isOpen = true;

@@ -33,14 +33,21 @@ export function changesBetween(before: Observed, after: Observed): Happening[] {
   ];
 }
 
+/** Most changes name nobody, and then no card is read. */
 function namesFrom(before: Observed, after: Observed): NameOf {
-  const signed = [before, after].flatMap(({ ownCard, cards = [], registry }) => [
-    ...(registry?.nodes ?? []).map((node) => node.signed),
-    ...cards.map((known) => known.signed),
-    ...(ownCard === undefined ? [] : [ownCard]),
-  ]);
-  const names = new Map(signed.flatMap((card) => shownCard(card) ?? []).map(({ id, name }) => [id, name]));
-  return (id) => names.get(id) ?? id.slice(0, 8);
+  let names: ReadonlyMap<string, string> | undefined;
+  const read = () => {
+    const signed = [before, after].flatMap(({ ownCard, cards = [], registry }) => [
+      ...(registry?.nodes ?? []).map((node) => node.signed),
+      ...cards.map((known) => known.signed),
+      ...(ownCard === undefined ? [] : [ownCard]),
+    ]);
+    return new Map(signed.flatMap((card) => shownCard(card) ?? []).map(({ id, name }) => [id, name]));
+  };
+  return (id) => {
+    names ??= read();
+    return names.get(id) ?? id.slice(0, 8);
+  };
 }
 
 function genesisChanges(before: Observed, after: Observed, nameOf: NameOf): Happening[] {

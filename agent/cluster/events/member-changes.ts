@@ -13,19 +13,21 @@ export function memberChanges(
   after: Gossip | undefined,
   nameOf: NameOf,
 ): Happening[] {
-  if (!before?.running || !after?.running || before.members.length === 0) return [];
+  if (!before?.running || !after?.running || before.members.length === 0 || before === after) return [];
   const old = new Map(before.members.map((member) => [member.id, member]));
   const now = new Set(after.members.map(({ id }) => id));
   return [
-    ...after.members.flatMap((member) => changesOf(old.get(member.id), member, nameOf(member.id))),
+    ...after.members.flatMap((member) => changesOf(old.get(member.id), member, nameOf)),
     ...before.members
       .filter(({ id }) => !now.has(id))
       .map(({ id }) => ({ kind: 'member.forgotten', summary: `${nameOf(id)} was forgotten`, node: id })),
   ];
 }
 
-function changesOf(old: Member | undefined, member: Member, name: string): Happening[] {
+function changesOf(old: Member | undefined, member: Member, nameOf: NameOf): Happening[] {
   const { id, address, status } = member;
+  if (old?.status === status && old.address === address) return [];
+  const name = nameOf(id);
   const found: Happening[] = [];
   const details = { address };
   if (old?.status !== status) {

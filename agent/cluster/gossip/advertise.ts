@@ -35,7 +35,8 @@ interface Candidate {
  * gives each machine 10.0.2.15.
  */
 export function chooseAdvertise(input: AdvertiseInput): Advertise {
-  const partners = partnersOf(input);
+  // With one address there is nothing to choose.
+  const partners = input.links.flatMap(({ addresses }) => addresses).length > 1 ? partnersOf(input) : [];
   const claimed: Record<string, string> = {};
   const candidates: Candidate[] = [];
   for (const link of [...input.links].sort((a, b) => a.index - b.index)) {
@@ -94,16 +95,16 @@ function partnersOf({ ownId, contacts, members }: AdvertiseInput): Partner[] {
 
 /** The id of another node that is reached under this address or says so in its card. */
 function claimantOf(address: string, { ownId, cards, members, nowMs }: AdvertiseInput): string | undefined {
-  const alive = new Set(members.filter(({ status }) => status === 'alive').map(({ id }) => id));
   const member = members.find(
-    (other) => other.id !== ownId && other.status === 'alive' && sameAddress(other.address, address),
+    (other) => sameAddress(other.address, address) && other.id !== ownId && other.status === 'alive',
   );
   if (member !== undefined) return member.id;
   return cards.find(
-    ({ card, provenMs }) =>
+    ({ card, provenMs = Number.NEGATIVE_INFINITY }) =>
+      card.addresses.some((claim) => sameAddress(claim, address)) &&
       card.id !== ownId &&
-      (alive.has(card.id) || nowMs - (provenMs ?? Number.NEGATIVE_INFINITY) <= CLAIM_MS) &&
-      card.addresses.some((claim) => sameAddress(claim, address)),
+      (nowMs - provenMs <= CLAIM_MS ||
+        members.some(({ id, status }) => id === card.id && status === 'alive')),
   )?.card.id;
 }
 

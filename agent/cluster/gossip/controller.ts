@@ -3,12 +3,12 @@ import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { Controller, Outcome, View } from '../engine/controller.ts';
+import { FEW_NODES } from '../engine/rest.ts';
 import type { Units } from '../engine/units.ts';
 import { deaf } from './conditions.ts';
 import { serfFiles } from './config.ts';
 import { joinInput, nodeIn, wishFor } from './desired.ts';
 import { createJoiner } from './joiner.ts';
-import { hasOthers } from './members.ts';
 import { serfProcess } from './process.ts';
 import type { Endpoint } from './rpc/connection.ts';
 import { createSession } from './session.ts';
@@ -45,7 +45,9 @@ export interface GossipService {
 
 const STARTING_MS = 100;
 const PROBLEM_MS = 1_000;
-const IDLE_MS = 5_000;
+const NO_ADDRESS_MS = 5_000;
+/** A Serf that ends closes its connection at once; one that hangs is noticed by the next question. */
+const IDLE_MS = 10_000;
 const REST_MS = 1_000;
 const ANSWER_MS = 1_000;
 /** A start may take a moment on a slow machine; longer is worth a word. */
@@ -79,7 +81,7 @@ export function gossipService(deps: GossipDeps): GossipService {
     await supervisor.recall();
     const known = { rpcSecret: await serf.rpcSecret(), files, bind: deps.bind, members: session.members };
     const wish = wishFor(node, view, { ...known, ...supervisor.now() }, now());
-    if (!('settings' in wish)) return outcome(false, { conditions: [wish], againMs: IDLE_MS });
+    if (!('settings' in wish)) return outcome(false, { conditions: [wish], againMs: NO_ADDRESS_MS });
     endpoint = endpointOf(wish.settings);
     const problem = await supervisor.supervise(wish, now());
     if (problem !== undefined) return outcome(false, { conditions: [problem], againMs: PROBLEM_MS });
@@ -87,7 +89,7 @@ export function gossipService(deps: GossipDeps): GossipService {
     // Only now: a start may have taken long, and that time does not count as silence.
     const nowMs = now();
     try {
-      await session.refresh(endpoint, wish.settings.tags, nowMs);
+      await session.refresh(endpoint, wish.settings, nowMs);
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       deps.log.debug('serf does not answer', { reason: error.message });
@@ -105,8 +107,8 @@ export function gossipService(deps: GossipDeps): GossipService {
     return outcome(true, {
       conditions: wish.warning === undefined ? [] : [wish.warning],
       againMs: Math.min(joinsMs, IDLE_MS),
-      // News from Serf triggers a pass; changed cards and contacts are not urgent once there are other members.
-      restMs: hasOthers(members, node.id) ? REST_MS : 0,
+      // News from Serf triggers a pass; changed cards and contacts are not urgent among many members.
+      restMs: members.length > FEW_NODES ? REST_MS : 0,
     });
   }
 
@@ -119,7 +121,7 @@ export function gossipService(deps: GossipDeps): GossipService {
     controller: {
       name: 'gossip',
       inputs: ['facts', 'clusterKey', 'links', 'contacts', 'cards', 'ownCard'],
-      urgent: ['clusterKey'],
+      urgent: ['clusterKey', 'links', 'ownCard'],
       outputs: ['gossip'],
       reconcile,
       close: async () => session.reset(),

@@ -14,6 +14,9 @@ interface Joiner {
   joinSome(endpoint: Endpoint, run: number, input: Omit<JoinInput, 'tries' | 'announced'>): number;
 }
 
+/** Nothing tells of a join that has failed. */
+const RETRY_MS = 5_000;
+
 /** @param onJoined called after each success */
 export function createJoiner(log: Log, onJoined: () => void): Joiner {
   let tries: JoinTries = {};
@@ -33,8 +36,9 @@ export function createJoiner(log: Log, onJoined: () => void): Joiner {
   return {
     joinSome: (endpoint, run, input) => {
       const plan = planJoins({ ...input, tries, announced: announcedRun === run });
-      if (busy || plan.addresses.length === 0) return plan.againMs;
+      if (busy) return Math.min(plan.againMs, RETRY_MS);
       tries = plan.tries;
+      if (plan.addresses.length === 0) return plan.againMs;
       busy = true;
       join(endpoint, run, plan.addresses)
         // Serf logs who refused whom; every address is retried.
@@ -42,7 +46,7 @@ export function createJoiner(log: Log, onJoined: () => void): Joiner {
         .finally(() => {
           busy = false;
         });
-      return plan.againMs;
+      return Math.min(plan.againMs, RETRY_MS);
     },
   };
 }

@@ -82,3 +82,12 @@ test('a Serf that was started joins one living member, until one has answered', 
   assert.deepEqual(plan({ members, tries, nowMs: 1_000 }).addresses, []);
   assert.deepEqual(plan({ members: members.slice(0, 1), announced: false }).addresses, []);
 });
+
+test('a member of a large cluster lets a newcomer join first', () => {
+  const members = Array.from({ length: 9 }, (_, index) => member(`m${index}`, `10.0.1.${index}`));
+  const cards = [knownCard('b', ['10.0.0.2'])];
+  assert.deepEqual(plan({ cards, members: members.slice(1) }).addresses, ['10.0.0.2:7946']);
+  const { addresses, tries, againMs } = plan({ cards, members });
+  assert.deepEqual([addresses, againMs], [[], 5_000]);
+  assert.deepEqual(plan({ cards, members, tries, nowMs: 5_000 }).addresses, ['10.0.0.2:7946']);
+});

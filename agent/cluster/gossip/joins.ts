@@ -1,12 +1,13 @@
 import { parseIp, sameAddress, withPort } from '../../../settings/ip-address.ts';
 import type { Contact, KnownCard, Member } from '../engine/resources.ts';
+import { FEW_NODES } from '../engine/rest.ts';
 
 /** What was tried so far, by node id. */
 export type JoinTries = Readonly<Record<string, Tries>>;
 
 interface Tries {
   readonly count: number;
-  /** Monotonic ms. */
+  /** Monotonic ms; before the first try, since when it is wanted. */
   readonly lastMs: number;
 }
 
@@ -31,7 +32,7 @@ export interface JoinInput {
 interface JoinPlan {
   /** `IP:port`, at most {@link JOINS_AT_ONCE}; those that were heard just now come first. */
   readonly addresses: readonly string[];
-  /** To be kept once the join is on its way. */
+  /** To be kept once the join is on its way, or when there is none to make. */
   readonly tries: JoinTries;
   /** When there will be something to do, if nothing changes. */
   readonly againMs: number;
@@ -45,6 +46,8 @@ const FIRST_MS = 1_000;
 const HEARD_LONGEST_MS = 8_000;
 const SILENT_LONGEST_MS = 30_000;
 const IDLE_MS = 10_000;
+/** A newcomer joins some member itself, and gossip tells the others: each join exchanges the whole list of members. */
+const HEAD_START_MS = 5_000;
 
 interface Target {
   readonly id: string;
@@ -69,7 +72,7 @@ export function planJoins(input: JoinInput): JoinPlan {
   for (const { id, count } of targets) {
     const before = input.tries[id];
     if (chosen.some((target) => target.id === id)) tries[id] = { count: count + 1, lastMs: input.nowMs };
-    else if (before !== undefined) tries[id] = before;
+    else tries[id] = before ?? { count: 0, lastMs: input.nowMs };
   }
   const waits = targets.filter((target) => !chosen.includes(target)).map(({ dueMs }) => dueMs - input.nowMs);
   return {
@@ -82,16 +85,20 @@ export function planJoins(input: JoinInput): JoinPlan {
 function targetsOf(input: JoinInput): Target[] {
   const status = new Map(input.members.map((member) => [member.id, member]));
   const ids = new Set([
-    ...input.cards.map(({ card }) => card.id),
+    ...input.cards.map(({ card }) => card.id).filter((id) => status.get(id)?.status !== 'alive'),
     ...input.members.filter((member) => member.status === 'failed').map(({ id }) => id),
   ]);
   ids.delete(input.ownId);
+  if (ids.size === 0) return [];
+  const cards = new Map(input.cards.map((known) => [known.card.id, known]));
+  const contactsOf = Map.groupBy(input.contacts, ({ id }) => id);
+  const isLarge = input.members.filter(({ status }) => status === 'alive').length > FEW_NODES;
   const targets: Target[] = [];
   for (const id of ids) {
     const member = status.get(id);
     if (input.refused.has(id) || member?.status === 'alive' || member?.status === 'leaving') continue;
-    const known = input.cards.find(({ card }) => card.id === id);
-    const contacts = input.contacts.filter((contact) => contact.id === id);
+    const known = cards.get(id);
+    const contacts = contactsOf.get(id) ?? [];
     const heardMs = Math.max(
       known?.provenMs ?? Number.NEGATIVE_INFINITY,
       ...contacts.filter(({ via }) => via === 'beacon').map((contact) => contact.heardMs),
@@ -110,7 +117,11 @@ function targetsOf(input: JoinInput): Target[] {
     const usable = addresses.filter((address) => parseIp(address) !== undefined);
     if (usable.length === 0) continue;
     targets.push({
-      ...{ id, heard, ...turnOf(input, id, heard ? HEARD_LONGEST_MS : SILENT_LONGEST_MS) },
+      ...{
+        id,
+        heard,
+        ...turnOf(input, id, heard ? HEARD_LONGEST_MS : SILENT_LONGEST_MS, isLarge ? HEAD_START_MS : 0),
+      },
       addresses: usable.map((address) => withPort(address, port)),
     });
   }
@@ -126,9 +137,10 @@ function announcement(input: JoinInput): Target[] {
   return [{ id: ownId, heard: true, addresses, ...turnOf(input, ownId, HEARD_LONGEST_MS) }];
 }
 
-function turnOf({ tries, nowMs }: JoinInput, id: string, longestMs: number) {
+function turnOf({ tries, nowMs }: JoinInput, id: string, longestMs: number, firstMs = 0) {
   const { [id]: before } = tries;
-  if (before === undefined) return { dueMs: nowMs, count: 0 };
+  if (before === undefined || before.count === 0)
+    return { dueMs: (before?.lastMs ?? nowMs) + firstMs, count: 0 };
   const pauseMs = Math.min(longestMs, FIRST_MS * 2 ** Math.min(before.count - 1, 20));
   return { dueMs: before.lastMs + pauseMs, count: before.count };
 }

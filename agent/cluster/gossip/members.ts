@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../engine/resources.ts';
 import type { SerfMember } from './rpc/bodies.ts';
 
@@ -16,7 +17,10 @@ export function datedMembers(
   return now
     .map((member) => {
       const old = known.get(member.id);
-      return { ...member, sinceMs: old?.status === member.status ? old.sinceMs : nowMs };
+      if (old === member) return old;
+      const dated = { ...member, sinceMs: old?.status === member.status ? old.sinceMs : nowMs };
+      // The same object lets readers see at once that nothing has changed.
+      return old !== undefined && isDeepStrictEqual(old, dated) ? old : dated;
     })
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }

@@ -57,7 +57,7 @@ export function serfProcess(units: Units, paths: SerfFiles): SerfProcess {
     },
     stop: (timeoutMs) => units.stop('serf', timeoutMs),
     hasKeys: async (keys) => {
-      const mark = (await files.look(paths.keyring))?.mark ?? '';
+      const mark = files.markOf(paths.keyring) ?? '';
       if (keysRead?.mark !== mark) keysRead = { mark, text: await read(paths.keyring) };
       return keyringHolds(keysRead.text, keys);
     },

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { clock } from '../../base/host.ts';
 import type { Member } from '../engine/resources.ts';
+import type { SerfSettings } from './config.ts';
 import { refusalsIn } from './log-lines.ts';
 import { datedMembers } from './members.ts';
 import { connectSerf, type SerfClient } from './rpc/client.ts';
@@ -9,11 +10,11 @@ import type { Endpoint } from './rpc/connection.ts';
 /** Reads the state of a running Serf, over a connection that is renewed when it is lost. */
 export interface Session {
   /**
-   * Connect when needed, set the tags when they differ, and fetch the members when they are old or news came.
+   * Connect when needed, set the tags when they differ, and fetch the members that events have named; all when the list is old.
    *
    * @throws AgentError of the RPC; the next call connects again
    */
-  refresh(endpoint: Endpoint, tags: Readonly<Record<string, string>>, nowMs: number): Promise<void>;
+  refresh(endpoint: Endpoint, self: Pick<SerfSettings, 'id' | 'tags'>, nowMs: number): Promise<void>;
   /** As of the last refresh; sorted by id. */
   readonly members: readonly Member[];
   /** Monotonic ms since which every refresh failed; undefined when the last one did not. */
@@ -28,8 +29,12 @@ export interface Session {
   expectNew(): void;
 }
 
-/** Events tell at once, but Serf drops them silently when 512 wait: the list is the truth. */
-const MEMBERS_MS = 5_000;
+/** No event tells that a member is leaving, and Serf drops events silently when 512 wait: the list is the truth. */
+const MEMBERS_MS = 60_000;
+/** With events of more members than these, some may have been dropped. */
+const MOST_NAMED = 32;
+/** A question shows whether Serf still answers. */
+const ASK_MS = 5_000;
 /** Serf repeats the last 512 lines of its log to each new listener: of one that ran before us they are old. */
 const REPLAY_MS = 1_000;
 
@@ -47,6 +52,9 @@ export function createSession(
   let membersMs = Number.NEGATIVE_INFINITY;
   let silentSinceMs: number | undefined;
   let stale = true;
+  /** By events, which are up to three seconds old: Serf is asked how these members are now. */
+  const named = new Set<string>();
+  let askedMs = Number.NEGATIVE_INFINITY;
   let started = false;
 
   async function connected(endpoint: Endpoint): Promise<SerfClient> {
@@ -54,8 +62,8 @@ export function createSession(
     const fresh = await connectSerf(endpoint);
     const quietUntilMs = started ? 0 : clock.monotonicMs() + REPLAY_MS;
     try {
-      await fresh.onMemberEvent(() => {
-        stale = true;
+      await fresh.onMemberEvent((_event, about) => {
+        for (const { id } of about) named.add(id);
         onNews();
       });
       await fresh.onLog('WARN', (entry) => {
@@ -76,7 +84,7 @@ export function createSession(
 
   async function ask(
     endpoint: Endpoint,
-    tags: Readonly<Record<string, string>>,
+    { id: self, tags }: Pick<SerfSettings, 'id' | 'tags'>,
     nowMs: number,
   ): Promise<void> {
     const serf = await connected(endpoint);
@@ -84,13 +92,19 @@ export function createSession(
       const gone = Object.keys(tagsSet ?? {}).filter((name) => !(name in tags));
       await serf.tags(tags, gone);
       tagsSet = { ...tags };
-      stale = true;
+      named.add(self);
     }
-    if (!stale && nowMs - membersMs < MEMBERS_MS) return;
+    const isWhole = stale || named.size > MOST_NAMED || nowMs - membersMs >= MEMBERS_MS;
+    if (!isWhole && named.size === 0 && nowMs - askedMs < ASK_MS) return;
     // Before the request: changes during the answer must trigger another one.
-    stale = false;
-    members = datedMembers(members, await serf.members(), nowMs);
-    membersMs = nowMs;
+    const names = named.size === 0 ? [self] : [...named];
+    named.clear();
+    [stale, askedMs] = [false, nowMs];
+    if (isWhole) membersMs = nowMs;
+    const found = await (isWhole ? serf.members() : serf.membersNamed(names));
+    const others = isWhole ? [] : members.filter(({ id }) => !names.includes(id));
+    const next = datedMembers(members, [...others, ...found], nowMs);
+    if (!isDeepStrictEqual(next, members)) members = next;
   }
 
   function close(): void {
@@ -101,9 +115,9 @@ export function createSession(
   }
 
   return {
-    refresh: async (endpoint, tags, nowMs) => {
+    refresh: async (endpoint, self, nowMs) => {
       try {
-        await ask(endpoint, tags, nowMs);
+        await ask(endpoint, self, nowMs);
         silentSinceMs = undefined;
       } catch (error) {
         silentSinceMs ??= nowMs;

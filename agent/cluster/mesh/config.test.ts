@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterTelling, differs, parseDump, renderConfig, withRetained } from './config.ts';
+import { afterTelling, changesFor, parseDump, renderChanges, renderConfig, withRetained } from './config.ts';
 import { failuresIn, parseInterface, planInterface } from './interface.ts';
 import type { PlannedPeer } from './peers.ts';
 
@@ -79,17 +79,25 @@ test('a dump is read without its secrets', () => {
   assert.deepEqual(parseDump('(none)\t(none)\t0\toff\n'), { publicKey: undefined, port: 0, peers: [] });
 });
 
-test('WireGuard gets only changes', () => {
-  const says = (publicKey: string, port: number, peers: PlannedPeer[]) =>
-    differs(parseDump(DUMP), publicKey, { port, peers });
-  assert.equal(says('PUB=', 51820, [bare, peer]), false);
-  assert.equal(says('PUB2=', 51820, [peer, bare]), true);
-  assert.equal(says('PUB=', 51821, [peer, bare]), true);
-  assert.equal(says('PUB=', 51820, [peer]), true);
-  assert.equal(says('PUB=', 51820, [peer, { ...bare, publicKey: 'KEYC=' }]), true);
-  assert.equal(says('PUB=', 51820, [{ ...peer, keepalive: undefined }, bare]), true);
-  assert.equal(says('PUB=', 51820, [{ ...peer, endpoint: '192.168.1.10:51820' }, bare]), true);
-  assert.equal(says('PUB=', 51820, [{ ...peer, allowedIps: ['10.42.0.9/32'] }, bare]), true);
+test('WireGuard gets only the peers that changed, and everything with a new key or port', () => {
+  const says = (publicKey: string, port: number, peers: PlannedPeer[]) => {
+    const changes = changesFor(parseDump(DUMP), publicKey, { port, peers });
+    return typeof changes === 'object' ? renderChanges(changes).join(' ') : changes;
+  };
+  const told = (more: Partial<PlannedPeer>) => says('PUB=', 51820, [{ ...peer, ...more }, bare]) ?? '';
+  assert.equal(says('PUB=', 51820, [bare, peer]), undefined);
+  assert.equal(says('PUB2=', 51820, [peer, bare]), 'all');
+  assert.equal(says('PUB=', 51821, [peer, bare]), 'all');
+  assert.equal(says('PUB=', 51820, [peer]), 'peer KEYB= remove');
+  assert.equal(
+    says('PUB=', 51820, [peer, { ...bare, publicKey: 'KEYC=' }]),
+    'peer KEYB= remove peer KEYC= allowed-ips 10.42.0.8/32 persistent-keepalive off',
+  );
+  assert.match(told({ keepalive: undefined }), /^peer KEYA= .* persistent-keepalive off /);
+  assert.match(told({ endpoint: '192.168.1.10:51820' }), / endpoint 192.168.1.10:51820$/);
+  assert.match(told({ allowedIps: ['10.42.0.9/32'] }), /^peer KEYA= allowed-ips 10.42.0.9\/32 /);
+  const many = Array.from({ length: 100 }, (_, index) => ({ ...bare, publicKey: `KEY${index}=` }));
+  assert.equal(says('PUB=', 51820, many), 'all');
 });
 
 const OUTPUT = JSON.stringify([
@@ -149,7 +157,10 @@ test('peers of an earlier run stay while their cards are unknown, without reassi
   assert.deepEqual(keys([bare], ['KEYA=']), [['KEYB=', '10.42.0.8/32']]);
   const holder = { ...bare, allowedIps: ['10.42.0.8/32', '10.42.255.1/32'] };
   assert.deepEqual(keys([holder], [])[1], ['KEYA=', '10.42.0.9/32']);
-  assert.equal(differs(dump, 'PUB=', { port: 51820, peers: withRetained([], dump, new Set()) }), false);
+  assert.equal(
+    changesFor(dump, 'PUB=', { port: 51820, peers: withRetained([], dump, new Set()) }),
+    undefined,
+  );
 });
 
 test('applied settings need not be read back: nothing differs, and handshakes stay', () => {
@@ -161,9 +172,9 @@ test('applied settings need not be read back: nothing differs, and handshakes st
       { ...bare, publicKey: 'KEYC=' },
     ],
   };
-  assert.ok(differs(dump, 'PUB=', config));
-  const after = afterTelling(dump, config);
-  assert.ok(!differs(after, 'PUB=', config));
+  assert.ok(changesFor(dump, 'NEW=', config));
+  const after = afterTelling(dump, 'NEW=', config);
+  assert.equal(changesFor(after, 'NEW=', config), undefined);
   assert.deepEqual(
     after.peers.map(({ handshake }) => handshake),
     [1700000000, undefined],

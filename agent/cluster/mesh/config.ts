@@ -67,19 +67,32 @@ export function parseDump(text: string): Dump {
   };
 }
 
+/** What `wg set` must do to the peers. */
+export interface PeerChanges {
+  readonly changed: readonly ConfiguredPeer[];
+  /** Public keys. */
+  readonly removed: readonly string[];
+}
+
+/** More go into one file: arguments are limited. */
+const MOST_CHANGES = 64;
+
 /**
- * Whether WireGuard needs changes. Compared with its own report, so that changes by others are corrected, and a
- * restarted agent changes nothing. Pure.
+ * What WireGuard needs. Compared with its own report, so that changes by others are corrected, and a restarted agent
+ * changes nothing. Pure.
+ *
+ * @returns undefined for nothing; `all` for the whole configuration
  */
-export function differs(
+export function changesFor(
   dump: Dump,
   publicKey: string,
   { port, peers }: Omit<MeshConfig, 'privateKey'>,
-): boolean {
-  if (dump.publicKey !== publicKey || dump.port !== port || dump.peers.length !== peers.length) return true;
-  const seen = new Map(dump.peers.map((peer) => [peer.publicKey, peer]));
-  return peers.some((peer) => {
-    const there = seen.get(peer.publicKey);
+): PeerChanges | 'all' | undefined {
+  if (dump.publicKey !== publicKey || dump.port !== port) return 'all';
+  const left = new Map(dump.peers.map((peer) => [peer.publicKey, peer]));
+  const changed = peers.filter((peer) => {
+    const there = left.get(peer.publicKey);
+    left.delete(peer.publicKey);
     return (
       there === undefined ||
       there.keepalive !== peer.keepalive ||
@@ -87,18 +100,35 @@ export function differs(
       there.allowedIps.join() !== peer.allowedIps.join()
     );
   });
+  const count = changed.length + left.size;
+  if (count === 0) return undefined;
+  return count > MOST_CHANGES ? 'all' : { changed, removed: [...left.keys()] };
+}
+
+/** The arguments of `wg set INTERFACE`. The allowed IPs replace those of the peer. Pure. */
+export function renderChanges({ changed, removed }: PeerChanges): string[] {
+  return [
+    ...removed.flatMap((publicKey) => ['peer', publicKey, 'remove']),
+    ...changed.flatMap(({ publicKey, allowedIps, endpoint, keepalive = 'off' }) => [
+      ...['peer', publicKey, 'allowed-ips', allowedIps.join(','), 'persistent-keepalive', `${keepalive}`],
+      ...(endpoint === undefined ? [] : ['endpoint', endpoint]),
+    ]),
+  ];
 }
 
 /** The dump after the update: handshakes stay. Pure. */
-export function afterTelling(dump: Dump, { port, peers }: Omit<MeshConfig, 'privateKey'>): Dump {
+export function afterTelling(
+  dump: Dump,
+  publicKey: string,
+  { port, peers }: Omit<MeshConfig, 'privateKey'>,
+): Dump {
   const seen = new Map(dump.peers.map((peer) => [peer.publicKey, peer]));
   return {
-    ...dump,
+    publicKey,
     port,
     peers: peers.map(({ publicKey, allowedIps, endpoint, keepalive }) => {
-      const there = seen.get(publicKey) ?? { handshake: undefined, received: 0, sent: 0 };
-      const known = endpoint ?? seen.get(publicKey)?.endpoint;
-      return { ...there, publicKey, allowedIps, endpoint: known, keepalive };
+      const { handshake, received = 0, sent = 0, endpoint: known } = seen.get(publicKey) ?? {};
+      return { publicKey, allowedIps, endpoint: endpoint ?? known, handshake, received, sent, keepalive };
     }),
   };
 }

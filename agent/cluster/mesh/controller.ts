@@ -6,23 +6,24 @@ import { clock, links as gateway, network, udpSend } from '../../base/host.ts';
 import { shortHash } from '../../node/identity/identity.ts';
 import { conditionOf } from '../../node/status/status.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
-import type { Mesh } from '../engine/resources.ts';
+import type { Mesh, MeshPeer } from '../engine/resources.ts';
+import { restFor } from '../engine/rest.ts';
 import { addressKeeper } from './address-keeper.ts';
 import { createClockResets } from './clock-resets.ts';
 import { rangeConflict, rangeFull, unreachablePeers } from './conditions.ts';
 import { type Dump, withRetained } from './config.ts';
-import type { Driver } from './driver.ts';
 import {
   ageClass,
   ageOf,
   type Contacts,
+  isAwaited,
   isHurried,
   observe,
   planProbes,
   probed,
   unreachable,
 } from './handshakes.ts';
-import { addressInputs, type Node, nodeOf, peerInputs } from './inputs.ts';
+import { addressInputs, type Node, nodeOf, partsRead, peerInputs } from './inputs.ts';
 import { namesOf } from './node-names.ts';
 import { rangeOverlap } from './overlaps.ts';
 import { createOwnInterface } from './own-interface.ts';
@@ -34,7 +35,11 @@ import type { Wireguard } from './wireguard.ts';
 const HURRIED_MS = 1_000;
 /** A new node must reach one that was there before. */
 const EXPECTANT_MS = 3_000;
-const CALM_MS = 20_000;
+/** While a peer does not answer, or paths wait to be measured. */
+const WATCHFUL_MS = 20_000;
+const CALM_MS = 60_000;
+/** A timer may end a moment before its time, and the report must be due by then. */
+const EARLY_MS = 5;
 const FAILED_AGAIN_MS = 5_000;
 /** How long the peers of an agent before us stay, while the cards are being found again. */
 const START_MS = 60_000;
@@ -54,7 +59,9 @@ export function meshController(
   const startedMs = clock.monotonicMs();
   let contacts: Contacts = new Map();
   let wantedBefore: ReadonlyMap<string, string | undefined> = new Map();
-  const own = createOwnInterface(wireguard);
+  let nudge = () => {};
+  const own = createOwnInterface(wireguard, () => nudge());
+  let isMeasuring = false;
   const watch = createPathWatch();
   const resets = createClockResets();
 
@@ -74,13 +81,26 @@ export function meshController(
     const forgotten = new Set(inputs.cards.map(({ card }) => card.meshKey));
     const retains = isStarting || view.get('cards') === undefined;
     const hurriedMs = isStarting ? HURRIED_MS : EXPECTANT_MS;
-    const pauseMs = isHurried(peers, contacts, nowMs) ? hurriedMs : CALM_MS;
+    const due = dueProbes(peers, removed, contacts, nowMs);
+    const next = probed(contacts, due, nowMs);
+    const calmMs = isMeasuring || retains || isAwaited(peers, next, nowMs) ? WATCHFUL_MS : CALM_MS;
+    const pauseMs = isHurried(peers, contacts, nowMs) ? hurriedMs : calmMs;
     const configured = retains ? withRetained(peers, dump, forgotten) : peers;
-    const untilMs = await own.configure(node, dump, configured, nowMs + pauseMs, signal);
+    const untilMs = await own.configure(
+      node,
+      dump,
+      configured,
+      nowMs + clock.coalesced(pauseMs, nowMs) - EARLY_MS,
+      signal,
+    );
     wantedBefore = new Map(peers.map(({ id, wanted }) => [id, wanted]));
-    contacts = await probe(peers, removed, contacts, nowMs);
+    await udpSend.sendToEach(
+      due.map((peer) => ({ address: peer.address, port: DISCARD_PORT })),
+      '',
+    );
+    contacts = next;
     const ports = new Map(inputs.cards.map(({ card }) => [card.id, card.ports.etcd]));
-    await watch.update({
+    isMeasuring = await watch.update({
       address,
       port: consensus.client_port,
       portOf: (id) => ports.get(id),
@@ -88,7 +108,7 @@ export function meshController(
       most: mesh.mtu,
       onNews: view.nudge,
     });
-    return { peers, againMs: Math.max(0, untilMs - clock.monotonicMs()), nowMs };
+    return { peers, againMs: Math.max(0, untilMs + EARLY_MS - clock.monotonicMs()), nowMs };
   }
 
   async function pass(node: Node, address: string, view: View, signal: AbortSignal): Promise<Outcome> {
@@ -98,15 +118,16 @@ export function meshController(
     return {
       outputs: {
         mesh: {
-          ...describe(address, own.made()?.driver, peers, contacts, nameOf, nowMs),
-          mtu: own.made()?.mtu,
+          ...{ ready: true, driver: own.made()?.driver, address, mtu: own.made()?.mtu },
+          peers: describe(peers, view.get('mesh')?.peers ?? [], contacts, nameOf, nowMs),
         },
       },
       conditions: [
-        ...unreachablePeers(unreachable(peers, contacts, nowMs), nameOf),
+        ...unreachablePeers(unreachable(peers, contacts, own.reportedMs()), nameOf),
         ...watch.conditions(peers, nameOf),
       ],
       againMs,
+      restMs: restFor(peers.length),
     };
   }
 
@@ -114,7 +135,12 @@ export function meshController(
     name: 'mesh',
     inputs: ['facts', 'clusterKey', 'links', 'cards', 'gossip', 'registry', 'consensus'],
     outputs: ['mesh'],
+    urgent: ['facts', 'clusterKey', 'links'],
+    // Service addresses move with their holders.
+    urgentIn: ({ get }) => (get('registry')?.holders ?? []).map(({ fence }) => fence).join(),
+    reads: partsRead,
     async reconcile(view, signal) {
+      nudge = view.nudge;
       const node = nodeOf(view);
       if (node === undefined) return {};
       const { mesh } = node.settings;
@@ -139,6 +165,7 @@ export function meshController(
     },
     async close() {
       watch.close();
+      own.close();
     },
   };
 }
@@ -170,41 +197,30 @@ function notReady(address: string | undefined, conditions: readonly FoundConditi
   return { outputs: { mesh }, conditions, againMs: FAILED_AGAIN_MS };
 }
 
+/** A peer that is as it was stays the same object, which readers then need not compare. */
 function describe(
-  address: string,
-  driver: Driver | undefined,
   peers: readonly PlannedPeer[],
+  before: readonly MeshPeer[],
   contacts: Contacts,
   nameOf: (id: string) => string,
   nowMs: number,
-): Mesh {
-  return {
-    ready: true,
-    driver,
-    address,
-    peers: peers.map((peer) => ({
-      id: peer.id,
-      name: nameOf(peer.id),
-      address: peer.address,
-      endpoint: peer.endpoint,
-      handshakeAge: ageClass(contacts.get(peer.publicKey), nowMs),
-    })),
-  };
+): MeshPeer[] {
+  const known = new Map(before.map((peer) => [peer.id, peer]));
+  return peers.map(({ id, address, endpoint, publicKey }) => {
+    const [old, name, handshakeAge] = [known.get(id), nameOf(id), ageClass(contacts.get(publicKey), nowMs)];
+    const isSame = old?.name === name && old.address === address && old.endpoint === endpoint;
+    return isSame && old.handshakeAge === handshakeAge ? old : { id, name, address, endpoint, handshakeAge };
+  });
 }
 
-/** Have WireGuard shake hands with silent peers. @param removed public keys of peers that were added again */
-async function probe(
-  peers: ReturnType<typeof planPeers>,
+/** With whom WireGuard is to shake hands. @param removed public keys of peers that were added again */
+function dueProbes(
+  peers: readonly PlannedPeer[],
   removed: ReadonlySet<string>,
   contacts: Contacts,
   nowMs: number,
-): Promise<Contacts> {
+): PlannedPeer[] {
   // A removed peer still uses its old session, until a handshake from here replaces it.
   const reset = peers.filter(({ publicKey }) => removed.has(publicKey));
-  const due = [...new Set([...reset, ...planProbes(peers, contacts, nowMs)])];
-  await udpSend.sendToEach(
-    due.map((peer) => ({ address: peer.address, port: DISCARD_PORT })),
-    '',
-  );
-  return probed(contacts, due, nowMs);
+  return [...new Set([...reset, ...planProbes(peers, contacts, nowMs)])];
 }

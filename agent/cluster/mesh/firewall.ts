@@ -4,7 +4,8 @@ import type { Settings } from '../../base/config/settings.ts';
 import type { Fabric } from './fabric.ts';
 import { parseRange, serviceBlockStart } from './range.ts';
 
-export const TABLE = 'inet clusteros';
+export const TABLE_NAME = 'clusteros';
+export const TABLE = `inet ${TABLE_NAME}`;
 /** k3s connects its pods by it. */
 const PODS = 'cni0';
 

@@ -110,6 +110,14 @@ export function isHurried(peers: readonly PlannedPeer[], contacts: Contacts, now
   });
 }
 
+/** Whether a living peer has not answered an earlier probe, or has not had its turn yet. Pure. */
+export function isAwaited(peers: readonly PlannedPeer[], contacts: Contacts, nowMs: number): boolean {
+  return peers.some((peer) => {
+    const contact = contacts.get(peer.publicKey) ?? NEVER;
+    return peer.alive && isWanted(peer, contact, nowMs) && contact.firstProbeMs !== nowMs;
+  });
+}
+
 /** Seconds since the last handshake, for decisions; undefined when there was none. Pure. */
 export function ageOf(contact: Contacted | undefined, nowMs: number): number | undefined {
   return contact?.handshakeMs === undefined ? undefined : (nowMs - contact.handshakeMs) / 1000;

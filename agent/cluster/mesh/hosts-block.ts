@@ -30,9 +30,9 @@ export function withBlock(text: string, entries: readonly HostEntry[]): string {
 
 /** The block alone, sorted by name. Pure. */
 export function renderBlock(entries: readonly HostEntry[]): string {
-  const lines = entries.map(({ name, address }) => `${address} ${name} ${name}.${DOMAIN}`);
-  const sorted = [...lines].sort((a, b) => (a.slice(a.indexOf(' ')) < b.slice(b.indexOf(' ')) ? -1 : 1));
-  return `${[BEGIN, ...sorted, NO_ADDRESS, END].join('\n')}\n`;
+  const sorted = entries.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const lines = sorted.map(({ name, address }) => `${address} ${name} ${name}.${DOMAIN}`);
+  return `${[BEGIN, ...lines, NO_ADDRESS, END].join('\n')}\n`;
 }
 
 /** A block without its end mark, after a power cut or an edit, never removes lines of others. */

@@ -6,7 +6,8 @@ import type { Controller } from '../engine/controller.ts';
 import { selfIn } from '../engine/self.ts';
 import { serviceAddress } from './address.ts';
 import { type HostEntry, withBlock } from './hosts-block.ts';
-import { hostsOf } from './node-names.ts';
+import { keptFile } from './kept-file.ts';
+import { hostsOf, namedBy } from './node-names.ts';
 
 const LIMIT = 4 * 1024 * 1024;
 const VERIFY_MS = 30_000;
@@ -19,10 +20,12 @@ export interface Service {
 
 /** Makes the name of every node and service known on this one, by the hosts file. */
 export function namesController(hosts: string, services: readonly Service[] = []): Controller {
+  const keep = keptFile(hosts);
   return {
     name: 'names',
     inputs: ['facts', 'clusterKey', 'cards', 'registry', 'mesh'],
     outputs: [],
+    reads: (view) => [view.get('facts'), ...namedBy(view)],
     async reconcile(view) {
       const self = selfIn(view);
       if (self === undefined || view.get('clusterKey') === undefined) return {};
@@ -36,7 +39,8 @@ export function namesController(hosts: string, services: readonly Service[] = []
           : { name, address: serviceAddress(settings.mesh.range, number) },
       );
       try {
-        await writeHosts(hosts, [...entries, ...named]);
+        const all = [...entries, ...named];
+        await keep(all.map(({ name, address }) => `${name} ${address}`).join(), () => writeHosts(hosts, all));
         return { againMs: VERIFY_MS, restMs: REST_MS };
       } catch (error) {
         if (!(error instanceof AgentError)) throw error;

@@ -16,6 +16,14 @@ export function nodeOf(view: Pick<View, 'get'>): Node | undefined {
   return self && { ...self, hasKey: view.get('clusterKey') !== undefined };
 }
 
+/** All that the mesh reads of its inputs. Pure. */
+export function partsRead({ get }: Pick<View, 'get'>): readonly unknown[] {
+  const { addresses, holders, evicted, nodes, names } = get('registry') ?? {};
+  const { place, genesis } = get('consensus') ?? {};
+  const own = [get('facts'), get('clusterKey') !== undefined, get('links'), place, genesis !== undefined];
+  return [...own, get('cards'), get('gossip')?.members, addresses, holders, evicted, nodes, names];
+}
+
 /** base64, as wg(8) has them. Pure. */
 export function keysOf({ identity }: Node): { readonly privateKey: string; readonly publicKey: string } {
   const { privateKey, publicKey } = wireguardKeys(identity.seed);

@@ -6,7 +6,8 @@ import { conditionOf } from '../../node/status/status.ts';
 import { allCardsOf, ownCardOf } from '../discovery/own-card.ts';
 import type { Controller } from '../engine/controller.ts';
 import { DOMAIN } from './hosts-block.ts';
-import { hostsOf } from './node-names.ts';
+import { keptFile } from './kept-file.ts';
+import { hostsOf, namedBy } from './node-names.ts';
 
 const VERIFY_MS = 30_000;
 const REST_MS = 500;
@@ -29,18 +30,23 @@ export function renderKnownHosts(hosts: readonly KnownHost[]): string {
 
 /** Makes the host key of every node known to ssh on this one: each has signed it with its identity, in its card. */
 export function knownHostsController({ run }: Pick<Paths, 'run'>): Controller {
+  const file = knownHostsFile(run);
+  const keep = keptFile(file);
   return {
     name: 'known-hosts',
     inputs: ['clusterKey', 'ownCard', 'cards', 'registry', 'mesh'],
     outputs: [],
+    reads: (view) => [view.get('ownCard'), ...namedBy(view)],
     async reconcile(view) {
       const own = ownCardOf(view);
       const hosts = own && hostsOf(own, view);
       if (hosts === undefined || view.get('clusterKey') === undefined) return {};
       const keys = new Map(allCardsOf(view).map(({ id, hostKey }) => [id, hostKey]));
-      const text = renderKnownHosts(hosts.map((host) => ({ ...host, key: keys.get(host.id) })));
+      const text = renderKnownHosts(
+        hosts.map(({ id, name, address }) => ({ name, address, key: keys.get(id) })),
+      );
       try {
-        await write(knownHostsFile(run), text);
+        await keep(text, () => write(file, text));
         return { againMs: VERIFY_MS, restMs: REST_MS };
       } catch (error) {
         if (!(error instanceof AgentError)) throw error;

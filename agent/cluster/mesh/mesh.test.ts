@@ -198,11 +198,14 @@ inNamespaces(import.meta.filename, () => {
     }
   });
 
-  test('a removed interface is created again', async () => {
+  test('a removed interface or address is restored at once', async () => {
     machines[1].run('ip', 'link', 'delete', 'wg0');
     const there = () => machines[1].status('ip', 'link', 'show', 'wg0') === 0;
-    await nodes[1].until('interface', there);
+    await nodes[1].until('interface', there, 10_000);
     await nodes[1].until('ping', () => pings(machines[1], addresses[0]));
+    machines[1].run('ip', 'address', 'flush', 'dev', 'wg0');
+    const hasAddress = () => machines[1].run('ip', 'address', 'show', 'wg0').includes(`${addresses[1]}/`);
+    await nodes[1].until('address', hasAddress, 10_000);
   });
 
   test('an idle mesh reports no changes', async () => {

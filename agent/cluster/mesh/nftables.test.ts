@@ -1,14 +1,16 @@
 // needs: deadlines
 /** The rules for the fabric in the kernel, between two machines on one cable. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import * as path from 'node:path';
 import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Port } from '../../base/config/ports.ts';
 import { settingsSchema } from '../../base/config/settings.ts';
 import { programs } from '../../base/host.ts';
 import type { View } from '../engine/controller.ts';
+import { engineFor, eventually } from '../engine/testing/engine.ts';
 import { renderFirewall } from './firewall.ts';
 import { firewallController } from './nftables.ts';
 import { knownCard } from './testing/cards.ts';
@@ -82,18 +84,42 @@ inNamespaces(import.meta.filename, () => {
     };
     const pass = async (controller: ReturnType<typeof firewallController>, more: object) => {
       const view: View = { get: (name) => ({ ...resources, ...more })[name], nudge: () => {} };
-      const { conditions = [], againMs } = await controller.reconcile(view, new AbortController().signal);
+      const { conditions = [] } = await controller.reconcile(view, new AbortController().signal);
       const { stdout } = await programs.run(['nft', 'list', 'ruleset'], {});
-      return { admits: stdout.includes(MEMBER), codes: conditions.map(({ code }) => code), againMs };
+      return { admits: stdout.includes(MEMBER), codes: conditions.map(({ code }) => code) };
     };
     const [first, second] = [firewallController(() => PORTS), firewallController(() => PORTS)];
-    const [admitted, out] = [true, false].map((admits) => ({ admits, codes: [], againMs: 1_000 }));
+    const [admitted, out] = [true, false].map((admits) => ({ admits, codes: [] }));
     assert.deepEqual(await pass(first, {}), admitted);
     assert.deepEqual(await pass(second, { links: undefined, cards: undefined }), admitted);
     assert.deepEqual(await pass(second, { registry: { evicted: ['b'] } }), out);
     assert.deepEqual(await pass(second, { links: [] }), { ...out, codes: ['fabric.missing'] });
     const facts = { settings: { settings: settingsSchema.parse({}) } };
-    assert.deepEqual(await pass(second, { facts }), { ...out, againMs: 30_000 });
+    assert.deepEqual(await pass(second, { facts }), out);
+  });
+
+  test('a removed table and an eviction reach the rules at once, and other tables cause no pass', async (t) => {
+    const controller = firewallController(() => PORTS);
+    const reconcile = t.mock.method(controller, 'reconcile');
+    const { store } = engineFor(t, [controller]);
+    store.set('facts', { settings: { settings: settingsSchema.parse({ fabric: 'eth0' }) } });
+    store.set('links', [{ name: 'eth0', addresses: [{ family: 'IPv4', address: OWN, prefix: 24 }] }]);
+    store.set('cards', [knownCard('b', { addresses: [MEMBER] })]);
+    store.set('clusterKey', {});
+    const nft = (...words: string[]) => execFileSync('nft', words, { encoding: 'utf8' });
+    const admits = () => nft('list', 'ruleset').includes(MEMBER);
+    await eventually(admits);
+    await reconcile.mock.calls.at(-1)?.result;
+    nft('flush', 'ruleset');
+    await eventually(admits);
+    store.set('registry', { evicted: ['b'] });
+    await eventually(() => !admits());
+    await delay(1_500);
+    const passes = reconcile.mock.callCount();
+    nft('add', 'table', 'inet', 'other');
+    store.set('registry', { evicted: ['b'], tokens: [] });
+    await delay(700);
+    assert.equal(reconcile.mock.callCount(), passes);
   });
 });
 

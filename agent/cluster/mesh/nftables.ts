@@ -1,16 +1,19 @@
 import type { Port } from '../../base/config/ports.ts';
 import type { Settings } from '../../base/config/settings.ts';
 import { AgentError } from '../../base/errors.ts';
-import { clock, programs } from '../../base/host.ts';
+import type { KernelWatch } from '../../base/host/netlink.ts';
+import { clock, netlink, programs } from '../../base/host.ts';
 import { conditionOf } from '../../node/status/status.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import { fabricOf, missingFabric } from './fabric.ts';
-import { renderFirewall, TABLE } from './firewall.ts';
+import { renderFirewall, TABLE, TABLE_NAME } from './firewall.ts';
 
 const VERIFY_MS = 30_000;
+/** Where the kernel reports changes of the table. */
+const WATCHED_MS = 600_000;
 const AGAIN_MS = 10_000;
-/** Links and members are no inputs: their changes would wake the nodes without a fabric too. */
-const FABRIC_MS = 1_000;
+/** Members come in groups, and another program may keep changing the table. */
+const REST_MS = 500;
 /** The first use loads modules of the kernel, which an emulated machine that has just started does slowly. */
 const NFT_MS = 30_000;
 
@@ -22,6 +25,14 @@ const NFT_MS = 30_000;
 export function firewallController(portsOf: (settings: Settings) => readonly Port[]): Controller {
   let loaded: { readonly text: string; readonly shown: string } | undefined;
   let verifiedMs = Number.NEGATIVE_INFINITY;
+  let watch: KernelWatch | undefined;
+  let changed: (() => void) | undefined;
+  let isTouched = false;
+  const touched = () => {
+    isTouched = true;
+    changed?.();
+  };
+  const periodMs = () => (watch === undefined ? VERIFY_MS : WATCHED_MS);
 
   async function apply(settings: Settings, view: View, signal: AbortSignal): Promise<Outcome> {
     try {
@@ -29,9 +40,11 @@ export function firewallController(portsOf: (settings: Settings) => readonly Por
         ? renderFirewall(settings, portsOf(settings), fabricOf(view))
         : undefined;
       const now = clock.monotonicMs();
-      const due = now - verifiedMs >= VERIFY_MS;
-      if (loaded?.text === text && !due) return { againMs: verifiedMs + VERIFY_MS - now };
+      const due = isTouched || now - verifiedMs >= periodMs();
+      if (loaded?.text === text && !due) return { againMs: verifiedMs + periodMs() - now };
+      [isTouched, verifiedMs] = [false, Number.NEGATIVE_INFINITY];
       const shown = await show(signal);
+      if (changed !== undefined) watch ??= netlink.watchTable(TABLE_NAME, touched);
       // Storage and jobs go on while the agent restarts: the old rules stay until the members are known again.
       const isEarly = view.get('links') === undefined || view.get('cards') === undefined;
       if (text === undefined) {
@@ -42,10 +55,12 @@ export function firewallController(portsOf: (settings: Settings) => readonly Por
       } else if (loaded?.text !== text || shown === undefined || loaded.shown !== shown) {
         loaded = undefined;
         await nft(['-f', '-'], text, signal);
+        watch?.flush();
+        isTouched = false;
         loaded = { text, shown: (await show(signal)) ?? '' };
       }
       verifiedMs = now;
-      return { againMs: VERIFY_MS };
+      return { againMs: periodMs() };
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       if (programs.isMissing(error) && !settings.firewall.enabled) {
@@ -58,18 +73,29 @@ export function firewallController(portsOf: (settings: Settings) => readonly Por
 
   return {
     name: 'firewall',
-    inputs: ['facts', 'clusterKey'],
+    inputs: ['facts', 'clusterKey', 'links', 'cards', 'mesh', 'registry'],
+    urgent: ['facts', 'clusterKey'],
     outputs: [],
+    reads: ({ get }) => {
+      const isKnown = get('facts')?.settings.settings?.fabric
+        ? [get('links'), get('cards')].map(Boolean)
+        : [];
+      return [get('facts'), get('clusterKey') !== undefined, fabricOf({ get }), ...isKnown];
+    },
+    subscribe(call) {
+      changed = call;
+    },
+    close: async () => watch?.close(),
     async reconcile(view, signal) {
       const settings = view.get('facts')?.settings.settings;
       if (settings === undefined || view.get('clusterKey') === undefined) return {};
-      const outcome = await apply(settings, view, signal);
+      const outcome = { ...(await apply(settings, view, signal)), restMs: REST_MS };
       if (settings.fabric === '') return outcome;
       const { conditions: failures = [] } = outcome;
       const isMissing = view.get('links') !== undefined && fabricOf(view) === undefined;
       return {
+        ...outcome,
         conditions: [...failures, ...(isMissing ? [missingFabric(settings.fabric)] : [])],
-        againMs: failures.length > 0 ? AGAIN_MS : FABRIC_MS,
       };
     },
   };

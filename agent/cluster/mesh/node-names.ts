@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { LABEL } from '../../base/config/settings.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { View } from '../engine/controller.ts';
 import type { KnownCard } from '../engine/resources.ts';
 import type { Registry } from '../registry/registry.ts';
@@ -51,10 +52,23 @@ export function namesOf(
   cards: readonly KnownCard[],
   registry: Pick<Registry, 'names' | 'evicted'> | undefined,
 ): ReadonlyMap<string, string> {
-  const evicted = new Set(registry?.evicted ?? []);
-  const others = cards.map(({ card }) => card).filter(({ id }) => id !== own.id && !evicted.has(id));
-  return resolveNames([own, ...others], registry?.names ?? {});
+  return namesAmong(own.id, own.name, cards, registry?.names, registry?.evicted);
 }
+
+/** The mesh, the hosts file and ssh's list ask with the same values. */
+const namesAmong = lastResult(
+  (
+    id: string,
+    name: string,
+    cards: readonly KnownCard[],
+    names?: Registry['names'],
+    evicted?: Registry['evicted'],
+  ) => {
+    const out = new Set([id, ...(evicted ?? [])]);
+    const others = cards.map(({ card }) => card).filter((card) => !out.has(card.id));
+    return resolveNames([{ id, name }, ...others], names ?? {});
+  },
+);
 
 /** This node and its peers, each by its name in the cluster; undefined before this node has an address. Pure. */
 export function hostsOf(
@@ -65,8 +79,16 @@ export function hostsOf(
   if (mesh?.address === undefined) return undefined;
   const names = namesOf(own, view.get('cards') ?? [], view.get('registry'));
   return [{ ...own, address: mesh.address }, ...mesh.peers].map(({ id, name, address }) => ({
-    ...{ id, name: names.get(id) ?? name, address },
+    id,
+    name: names.get(id) ?? name,
+    address,
   }));
+}
+
+/** All that {@link hostsOf} reads, and whether the node has a key. Pure. */
+export function namedBy({ get }: Pick<View, 'get'>): readonly unknown[] {
+  const { names, evicted } = get('registry') ?? {};
+  return [get('clusterKey') !== undefined, get('mesh'), get('cards'), names, evicted];
 }
 
 function wishOf(id: string, name: string): string {

@@ -26,8 +26,8 @@ const SIZES = [8_912, 4_000, 1_408, 1_392, 1_376, 1_360, 1_344, 1_328, 1_312, 1_
 const LEAST = 1_280;
 export const UNLIMITED = Number.POSITIVE_INFINITY;
 
-/** A path may change while its endpoint stays. */
-const CHECK_MS = 60_000;
+/** A path may change while its endpoint stays. Less than the minute between two passes of a calm mesh. */
+const CHECK_MS = 50_000;
 /** A size that failed is retried after so long: with it the mesh stands still for some seconds if it fails. */
 const FORGET_MS = 6 * 3_600_000;
 /** Of one pass: each is a few datagrams a minute. */

@@ -26,8 +26,8 @@ interface WatchInput {
 }
 
 interface PathWatch {
-  /** Begin what is due. Never throws. */
-  update(input: WatchInput): Promise<void>;
+  /** Begin what is due. Never throws. @returns whether a path was never measured: more such may wait */
+  update(input: WatchInput): Promise<boolean>;
   mtu(most: number): number;
   conditions(peers: readonly PlannedPeer[], nameOf: (id: string) => string): ReturnType<typeof blackHoles>;
   close(): void;
@@ -78,7 +78,9 @@ export function createPathWatch(): PathWatch {
   async function check(socket: UdpEcho, peer: PlannedPeer, port: number, input: WatchInput): Promise<void> {
     const { publicKey, endpoint, address } = peer;
     const size = mtuFor(paths, input.most);
-    const found = await measure(socket, { address, port }, size);
+    // Nearly every path that was measured before is as it was.
+    const isSame = paths.has(publicKey) && (await socket.probe({ address, port }, size - HEADERS));
+    const found = isSame ? size : await measure(socket, { address, port }, size);
     const checkedMs = clock.monotonicMs();
     const known = paths.get(publicKey) ?? { endpoint, carries: UNLIMITED, measuredMs: checkedMs };
     const carries = found === undefined || (found === size && known.carries >= size) ? known.carries : found;
@@ -92,13 +94,15 @@ export function createPathWatch(): PathWatch {
     async update(input) {
       paths = keptPaths(input.peers, paths, input.nowMs);
       const socket = await listen(input);
-      if (socket === undefined) return;
-      for (const peer of duePaths(input.peers, input.contacts, paths, input.nowMs)) {
+      if (socket === undefined) return false;
+      const due = duePaths(input.peers, input.contacts, paths, input.nowMs);
+      for (const peer of due) {
         const port = input.portOf(peer.id);
         if (port === undefined || running.has(peer.publicKey)) continue;
         running.add(peer.publicKey);
         void check(socket, peer, port, input).finally(() => running.delete(peer.publicKey));
       }
+      return due.some(({ publicKey }) => !paths.has(publicKey));
     },
     mtu: (most) => mtuFor(paths, most),
     conditions: (peers, nameOf) => blackHoles(peers, paths, nameOf),

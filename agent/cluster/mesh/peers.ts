@@ -66,7 +66,8 @@ export function planPeers(inputs: PeerInputs): PlannedPeer[] {
   return accepted.map((known) => {
     const { id, meshKey, meshAddress } = known.card;
     const member = members.get(id);
-    const wanted = endpointOf(known, member, inputs.links);
+    const way = wayTo(known, member, inputs.links);
+    const { wanted } = way;
     const endpoint = settled(wanted, inputs.seen.get(meshKey), inputs.wantedBefore, id);
     return {
       id,
@@ -75,11 +76,29 @@ export function planPeers(inputs: PeerInputs): PlannedPeer[] {
       allowedIps: [meshAddress, ...(services.get(id) ?? [])].map((address) => `${address}/32`).sort(),
       endpoint,
       wanted,
-      keepalive: keepaliveFor(endpoint, inputs.links),
+      keepalive: endpoint === wanted ? way.keepalive : keepaliveFor(endpoint, inputs.links),
       alive: member?.status === 'alive',
     };
   });
 }
+
+/** Most peers are as they were in the last pass, and comparing addresses is most of the cost of a plan. */
+function wayTo(known: KnownCard, member: Member | undefined, links: readonly Link[]): Way {
+  const before = ways.get(known);
+  if (before !== undefined && before.member === member && before.links === links) return before;
+  const wanted = endpointOf(known, member, links);
+  const way = { member, links, wanted, keepalive: keepaliveFor(wanted, links) };
+  ways.set(known, way);
+  return way;
+}
+
+interface Way extends Pick<PlannedPeer, 'wanted' | 'keepalive'> {
+  readonly member: Member | undefined;
+  readonly links: readonly Link[];
+}
+
+const ways = new WeakMap<KnownCard, Way>();
+const validKeys = new WeakMap<KnownCard['card'], boolean>();
 
 /** Cards of nodes that others than {@link planPeers} may count on: neither evicted nor gone. Pure. */
 function eligible(inputs: PeerInputs, members: ReadonlyMap<string, Member>): KnownCard[] {
@@ -102,7 +121,7 @@ function eligible(inputs: PeerInputs, members: ReadonlyMap<string, Member>): Kno
       card.meshKey !== inputs.ownKey &&
       card.meshAddress !== inputs.ownAddress &&
       isNodeAddress(inputs.range, card.meshAddress) &&
-      isKey(card.meshKey)
+      validKeys.getOrInsertComputed(card, ({ meshKey }) => isKey(meshKey))
     );
   });
 }
@@ -110,7 +129,11 @@ function eligible(inputs: PeerInputs, members: ReadonlyMap<string, Member>): Kno
 /** One card for each address and each key: WireGuard would give them to whoever comes last. */
 function winners(cards: readonly KnownCard[], { registry }: PeerInputs): KnownCard[] {
   const registered = registry?.addresses ?? {};
-  const best = [...cards].sort((a, b) => compareForAll(claimantOf(a), claimantOf(b), registered));
+  const isDisputed =
+    new Set(cards.flatMap(({ card }) => [card.meshAddress, card.meshKey])).size < 2 * cards.length;
+  const best = isDisputed
+    ? cards.toSorted((a, b) => compareForAll(claimantOf(a), claimantOf(b), registered))
+    : cards;
   const taken = new Set<string>();
   const won = best.filter(({ card }) => {
     const owner = registered[card.meshAddress];

@@ -1,9 +1,17 @@
 import * as path from 'node:path';
 import { AgentError } from '../../base/errors.ts';
-import { boottime, files } from '../../base/host.ts';
+import type { KernelWatch } from '../../base/host/netlink.ts';
+import { boottime, files, netlink } from '../../base/host.ts';
 import { createTurns } from '../engine/serial-queue.ts';
 import type { Units } from '../engine/units.ts';
-import { type Dump, type MeshConfig, parseDump, renderConfig } from './config.ts';
+import {
+  type Dump,
+  type MeshConfig,
+  type PeerChanges,
+  parseDump,
+  renderChanges,
+  renderConfig,
+} from './config.ts';
 import { createInterface, type Driver, driverOf, removeInterface } from './driver.ts';
 import { apply, type Interface, interfaceError, look, planInterface } from './interface.ts';
 import { madeInterface } from './made-interface.ts';
@@ -32,7 +40,9 @@ export interface Wireguard {
   /** @throws AgentError `mesh.silent` when the interface does not answer as WireGuard's do */
   dump(signal?: AbortSignal): Promise<Dump>;
   /** Peers that stay keep their sessions. @throws AgentError `mesh.port-busy`, `mesh.config` */
-  configure(config: MeshConfig, signal?: AbortSignal): Promise<void>;
+  configure(config: MeshConfig, signal?: AbortSignal, only?: PeerChanges): Promise<void>;
+  /** @param call the interface may no longer be as it was ensured @returns undefined where the kernel does not tell */
+  watch?(call: () => void): KernelWatch | undefined;
   /**
    * Give the node a service address until then (ms since boot), or for longer than before. The kernel takes it away
    * when the time is over, also while this process is suspended or dead.
@@ -109,9 +119,16 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         evidence: stderr.trim(),
       });
     },
-    async configure(config, signal) {
-      const input = renderConfig(config);
-      const { code, stderr } = await wg(['syncconf', name, '/dev/stdin'], { input, signal });
+    watch: (call) =>
+      netlink.watchInterfaces((news) => {
+        if (news !== undefined && news.name !== name) return;
+        // Service addresses are the roles' business.
+        if (news?.kind === 'link' ? news.mtu !== wanted?.mtu : news?.prefix !== 32) call();
+      }),
+    async configure(config, signal, only) {
+      const { code, stderr } = await (only === undefined
+        ? wg(['syncconf', name, '/dev/stdin'], { input: renderConfig(config), signal })
+        : wg(['set', name, ...renderChanges(only)], { signal }));
       if (code !== 0) throw refusedConfig(config.port, stderr);
     },
     holdAddress(address, untilMs) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Labels, labelsSchema } from '../../base/config/labels.ts';
 import { CARD_BYTES } from '../discovery/card.ts';
 import type { Member } from '../engine/resources.ts';
-import { type Desired, NAME_GRACE_MS, planClaims } from './claims.ts';
+import { type Desired, NAME_GRACE_MS, planClaims, transactionsOf } from './claims.ts';
 import { registryOf } from './reduce.ts';
 import type { Registry } from './registry.ts';
 import { planSweep } from './sweep.ts';
@@ -159,4 +159,12 @@ test('the sweep removes only the claims of evicted and long absent nodes, and na
   assert.deepEqual(keys(planSweep(registry, [member(OTHER, 'left', 0)], 100_000)), expected);
   assert.deepEqual(keys(planSweep(registry, [member(OTHER, 'left', 99_000)], 100_000)), ['names/b']);
   assert.deepEqual(keys(planSweep(registry, [member(OTHER, 'failed', 0)], 100_000)), []);
+});
+
+test('a new node registers by one transaction, which keeps every comparison', () => {
+  const { actions } = planClaims(desired, { registry: EMPTY, members: [] }, 0, NOW);
+  const [txn, ...others] = transactionsOf(actions);
+  assert.deepEqual([txn?.success.length, txn?.compare.length, others], [3, 4, []]);
+  for (const { key } of actions.flatMap((action) => action.txn.compare))
+    assert.ok(txn?.compare.some((it) => it.key === key));
 });

@@ -120,6 +120,17 @@ export function planClaims(
   return { actions, conditions };
 }
 
+/**
+ * A new node writes its address, its name and its record at once: every node reads the registry again after each
+ * transaction. When a comparison fails, the next plan lacks that claim. Pure.
+ */
+export function transactionsOf(actions: readonly Action[]): Txn[] {
+  const all = actions.map(({ txn }) => txn);
+  if (actions.length < 2 || actions.some(({ what }) => what === 'release')) return all;
+  const compare = new Map(all.flatMap((txn) => txn.compare).map((it) => [`${it.target} ${it.key}`, it]));
+  return [{ compare: [...compare.values()], success: all.flatMap(({ success }) => success) }];
+}
+
 /** Has it left, or not been seen for so long that its claim to a name may go to another? Pure. */
 function isGone(
   id: string,

@@ -1,15 +1,18 @@
 import { digestsOf } from '../../base/config/layers.ts';
+import type { Settings } from '../../base/config/settings.ts';
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
 import type { Log } from '../../base/log.ts';
 import type { Genesis } from '../../base/records/card.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import { isForNewer, jsonIn } from '../../base/records/records.ts';
+import { ownCardOf } from '../discovery/own-card.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
+import { restFor } from '../engine/rest.ts';
 import { selfIn } from '../engine/self.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 import { type Absences, absencesOf, lostForGood } from './absence.ts';
-import { type Desired, type Plan, planClaims } from './claims.ts';
+import { type Desired, type Plan, planClaims, transactionsOf } from './claims.ts';
 import { createMirror, type Mirror } from './mirror.ts';
 import { registryOf } from './reduce.ts';
 import { planSweep } from './sweep.ts';
@@ -36,6 +39,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
   let cluster: string | undefined;
   let wasRelayed = false;
   let nudge = () => {};
+  let changed: (() => void) | undefined;
   let lastWrite = { mark: '', atMs: Number.NEGATIVE_INFINITY };
   let absences: Absences = new Map();
   const told = new Set<string>();
@@ -64,16 +68,25 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
     name: 'registry',
     inputs: ['consensus', 'ownCard', 'mesh', 'facts', 'gossip'],
     outputs: ['registry'],
+    urgent: ['consensus', 'ownCard', 'facts'],
+    reads: ({ get }) => {
+      const { genesis, isRelayed, endpoints, voters, learners, leader, quorum } = get('consensus') ?? {};
+      const own = [get('ownCard'), get('mesh')?.address, get('facts'), get('gossip')];
+      return [...own, genesis, isRelayed, endpoints, voters, learners, leader, quorum];
+    },
+    subscribe(call) {
+      changed = call;
+    },
     async reconcile(view: View): Promise<Outcome> {
       nudge = view.nudge;
       const consensus = view.get('consensus');
       if (consensus?.genesis !== undefined) await follow(consensus.genesis, consensus.isRelayed);
       const last = read && { outputs: { registry: read.found.registry } };
       if (consensus === undefined || consensus.endpoints.length === 0) return last ?? {};
-      mirror ??= createMirror(client, log, () => nudge());
+      mirror ??= createMirror(client, log, (isUrgent) => (isUrgent ? nudge : (changed ?? nudge))());
       if (mirror.entries === undefined) return { ...last, againMs: AGAIN_MS };
       if (read?.version !== mirror.version) {
-        read = { version: mirror.version, found: registryOf(mirror.entries.values()) };
+        read = { version: mirror.version, found: registryOf(mirror.entries.values(), read?.found.registry) };
         complain(read.found.ignored);
       }
       const { registry } = read.found;
@@ -92,7 +105,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
         desired !== undefined && consensus.leader === desired.id
           ? planSweep(registry, members, nowMs, lost)
           : [];
-      const transactions = [...plan.actions.map(({ txn }) => txn), ...sweep];
+      const transactions = [...transactionsOf(plan.actions), ...sweep];
       const mark = JSON.stringify(transactions);
       const early = mark === lastWrite.mark && nowMs - lastWrite.atMs < WRITES_APART_MS;
       let failure: FoundCondition | undefined;
@@ -104,6 +117,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
         outputs: { registry },
         conditions: [...plan.conditions, ...(failure ? [failure] : [])],
         againMs: transactions.length > 0 ? AGAIN_MS : 30_000,
+        restMs: restFor(registry.nodes.length),
       };
     },
     close: async () => {
@@ -131,16 +145,15 @@ async function write(
   }
 }
 
+const digests = new WeakMap<Settings, ReturnType<typeof digestsOf>>();
+
 /** What the registry should say of us; undefined while a part is missing. */
 function desiredOf(view: View): Desired | undefined {
   const self = selfIn(view);
   const signed = view.get('ownCard');
   const address = view.get('mesh')?.address;
-  if (!self || !signed || !address) return undefined;
-  const card = JSON.parse(Buffer.from(signed.body, 'base64').toString('utf8')) as {
-    name: string;
-    sequence: number;
-  };
+  const card = ownCardOf(view);
+  if (!self || !signed || !card || !address) return undefined;
   const { identity, settings } = self;
   const { name, sequence } = card;
   return {
@@ -150,6 +163,6 @@ function desiredOf(view: View): Desired | undefined {
     signed,
     sequence,
     labels: settings.labels,
-    settings: digestsOf(settings),
+    settings: digests.getOrInsertComputed(settings, digestsOf),
   };
 }

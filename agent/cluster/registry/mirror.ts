@@ -17,11 +17,14 @@ export interface Mirror {
 /** More keys than any cluster that we serve has; beyond it new ones are not looked at. */
 const KEYS_LIMIT = 50_000;
 
+/** What each node writes when it joins: a burst of it may wait. */
+const OF_NODES = [KEYS.node(''), KEYS.address(''), KEYS.name('')];
+
 /** @param changed called after each change, signs of life of role holders excepted */
 export function createMirror(
   client: Pick<EtcdClient, 'watch'>,
   log: Pick<Log, 'error'>,
-  changed: () => void,
+  changed: (isUrgent: boolean) => void,
 ): Mirror {
   const stop = new AbortController();
   let entries: Map<string, KeyValue> | undefined;
@@ -32,7 +35,9 @@ export function createMirror(
     entries = applyNews(entries, news);
     if (quiet) return;
     version += 1;
-    changed();
+    changed(
+      news.kind === 'reset' || !news.events.every(({ kv }) => OF_NODES.some((it) => kv.key.startsWith(it))),
+    );
   };
 
   const follow = async (): Promise<void> => {

@@ -156,3 +156,12 @@ test(`${ROUNDS} damaged key-values never throw, and accepted ones have the right
   }
   assert.ok(left > ROUNDS / 5, `${left} were left out`);
 });
+
+test('parts of the registry that have not changed stay the same objects', () => {
+  const claim = (name: string) => ({ key: KEYS.name(name), value: ID, ...REVISIONS });
+  const address = { key: KEYS.address('10.42.0.9'), value: ID, ...REVISIONS };
+  const { registry: before } = registryOf([address, claim('a')]);
+  const { registry: after } = registryOf([address, claim('b')], before);
+  assert.equal(after.addresses, before.addresses);
+  assert.deepEqual(after.names, { b: ID });
+});

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type * as z from 'zod';
 import type { LabelChanges } from '../../base/config/labels.ts';
 import { KEYS, PREFIX } from '../../base/records/keys.ts';
@@ -55,8 +56,12 @@ interface Reduced {
   readonly ignored: readonly string[];
 }
 
-/** The registry that some key-values make; sorted, so that the same state is the same value. Pure, never throws. */
-export function registryOf(entries: Iterable<Entry>): Reduced {
+/**
+ * The registry that some key-values make; sorted, so that the same state is the same value. Pure, never throws.
+ *
+ * @param before its parts that have not changed stay the same objects, which readers then need not compare
+ */
+export function registryOf(entries: Iterable<Entry>, before?: Registry): Reduced {
   const found = nothingFound();
   const ignored: string[] = [];
   const readers = readersInto(found);
@@ -67,7 +72,11 @@ export function registryOf(entries: Iterable<Entry>): Reduced {
     const read = Object.hasOwn(readers, kind) ? readers[kind] : undefined;
     if (read !== undefined && !read(name, entry)) ignored.push(entry.key.slice(0, 200));
   }
-  return { registry: sorted(found), ignored };
+  const parts = Object.entries(sorted(found)).map(([name, part]) => {
+    const old = before?.[name as keyof Registry];
+    return [name, isDeepStrictEqual(old, part) ? old : part];
+  });
+  return { registry: Object.fromEntries(parts), ignored };
 }
 
 /** The valid records, in the order of the entries. */
@@ -146,10 +155,14 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
       if (name === 'accounts') found.nextId = parseValue(nextAccountId, value);
       return name !== 'accounts' || found.nextId !== undefined;
     },
-    addresses: (ip, { value }) =>
-      matches(ipv4, ip) && matches(nodeId, value) && found.addresses.push([ip, value]) > 0,
-    names: (name, { value }) =>
-      matches(nodeName, name) && matches(nodeId, value) && found.names.push([name, value]) > 0,
+    addresses: (ip, entry) => {
+      const claim = addressOf(ip, entry);
+      return claim !== undefined && found.addresses.push(claim) > 0;
+    },
+    names: (name, entry) => {
+      const claim = nameClaimOf(name, entry);
+      return claim !== undefined && found.names.push(claim) > 0;
+    },
     roles: (role, { value, createRevision: fence }) => {
       const record = parseValue(holderRecord, value);
       if (!matches(roleName, role) || record === undefined) return false;
@@ -176,9 +189,9 @@ function readersInto(found: Found): Readonly<Record<string, (name: string, entry
       if (!matches(roleName, role) || record === undefined || lease === '0') return false;
       return found.moves.push([role, { ...record, lease, fence, revision }]) > 0;
     },
-    labels: (id, { value }) => {
-      const record = parseValue(labelsRecord, value);
-      return matches(nodeId, id) && record !== undefined && found.labels.push([id, record.changes]) > 0;
+    labels: (id, entry) => {
+      const changes = labelsOf(id, entry);
+      return changes !== undefined && found.labels.push([id, changes]) > 0;
     },
     timers: (name, { value }) => {
       const [, id] = /^nodes\/(.+)$/.exec(name) ?? [];
@@ -268,11 +281,25 @@ const accountOf = once((name, { value }): Account | undefined => {
   return record === undefined ? undefined : { name, ...record };
 });
 
+const [addressOf, nameClaimOf] = [claimBy(ipv4), claimBy(nodeName)];
+
+const labelsOf = once((id, { value }) =>
+  matches(nodeId, id) ? parseValue(labelsRecord, value)?.changes : undefined,
+);
+
+function claimBy(schema: z.ZodType) {
+  return once((name, { value }): [string, string] | undefined =>
+    matches(schema, name) && matches(nodeId, value) ? [name, value] : undefined,
+  );
+}
+
 /** What an entry says does not change, and most entries are the ones of before. */
 function once<T extends object>(read: (name: string, entry: Entry) => T | undefined): typeof read {
   const known = new WeakMap<Entry, T>();
   return (name, entry) => {
-    const value = known.get(entry) ?? read(name, entry);
+    const before = known.get(entry);
+    if (before !== undefined) return before;
+    const value = read(name, entry);
     if (value !== undefined) known.set(entry, value);
     return value;
   };

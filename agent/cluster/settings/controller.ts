@@ -23,6 +23,8 @@ interface SettingsDeps {
   readonly get: View['get'];
   /** Of all controllers. */
   readonly conditions: () => readonly FoundCondition[];
+  /** {@link ClusterSettings.wanted} is not the revision in force. */
+  readonly onWanted?: () => void;
 }
 
 interface ClusterSettings {
@@ -113,6 +115,7 @@ export async function createClusterSettings(deps: SettingsDeps): Promise<Cluster
       hasCaughtUp ||= inForce().id === follower.wanted().id;
       if (!consensus?.isRelayed) await judge(read.stored, self, cluster).catch(note);
     }
+    if (follower.wanted().id !== inForce().id) deps.onWanted?.();
     const position = follower.position();
     lines = [...revisionLine(position), ...differencesIn(get)];
     if (position.refused !== undefined) conditions.push(CUT_OFF);

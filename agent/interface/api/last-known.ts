@@ -1,4 +1,5 @@
-import { boottime, clock, files } from '../../base/host.ts';
+import { expected } from '../../base/errors.ts';
+import { boottime, clock, files, inPlace } from '../../base/host.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { StatusDocument } from './view.ts';
 
@@ -26,10 +27,27 @@ interface Written extends Omit<LastKnown, 'ageMs'> {
   readonly atMs: number;
 }
 
-/** @throws AgentError `file.unwritable` */
-export async function writeLastKnown(paths: Paths, status: StatusDocument, answerMs: number): Promise<void> {
+/**
+ * @returns marks it as current again, at a cost that does not depend on its size; false when it must be written anew
+ * @throws AgentError `file.unwritable`
+ */
+export async function writeLastKnown(
+  paths: Paths,
+  status: StatusDocument,
+  answerMs: number,
+): Promise<() => boolean> {
   const record: Written = { answerMs, atMs: boottime.sinceBootMs(), status };
   await files.writeVolatile(paths.lastStatus, `${JSON.stringify(record)}\n`, MODE);
+  return () => {
+    const atMs = String(boottime.sinceBootMs());
+    if (atMs.length !== String(record.atMs).length) return false;
+    try {
+      inPlace.overwriteAt(paths.lastStatus, `{"answerMs":${answerMs},"atMs":`.length, atMs);
+      return true;
+    } catch (error) {
+      return expected(error, 'file.') ?? false;
+    }
+  };
 }
 
 /** Undefined without a readable one. Never throws: it replaces a better answer that is missing. */

@@ -77,6 +77,12 @@ export function routeOf<Deps extends OperationContext>(operation: Operation<Deps
   return { method, path, isForPage, run };
 }
 
+/** The same route, with a call after each request that may have changed something. */
+export function afterChange(route: Route, call: () => void): Route {
+  if (route.method === 'GET') return route;
+  return { ...route, run: (parts, request) => Promise.resolve(route.run(parts, request)).finally(call) };
+}
+
 function get(path: string, run: Route['run']): Route {
   return { method: 'GET', path, run };
 }

@@ -56,7 +56,7 @@ export function createEviction(channel: Pick<PeerChannel, 'call'>): Eviction {
         const named = isNamed(view);
         if (evictedBy === undefined && !named && !isCutOff(view)) {
           voices.clear();
-          return { againMs: ASK_MS };
+          return {};
         }
         const cards = view.get('cards') ?? [];
         const voters = view.get('consensus')?.lastVoters ?? [];

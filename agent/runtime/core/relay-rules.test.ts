@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import * as requests from '../../cluster/etcd/requests.ts';
-import { planClaims } from '../../cluster/registry/claims.ts';
+import { planClaims, transactionsOf } from '../../cluster/registry/claims.ts';
 import { IDS, sampleCard, sampleMember } from '../../testing/snapshot.ts';
 import { mayAsk, withoutSecrets } from './relay-rules.ts';
 
@@ -25,8 +25,8 @@ test('a worker registers, changes its address and name, and takes a name from a 
     planClaims(desired, { registry, members: [sampleMember(3, 'left')] }, 0, new Date()),
   );
   assert.deepEqual(
-    plans.map(({ actions }) => actions.map(({ txn }) => mayRun(txn))),
-    [Array(3).fill(true), Array(5).fill(true)],
+    plans.map(({ actions }) => transactionsOf(actions).map(mayRun)),
+    [[true], Array(5).fill(true)],
   );
 });
 

@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { Controller, View } from '../../cluster/engine/controller.ts';
 import type { NodeWorkloadState } from '../../cluster/engine/resources.ts';
+import { restFor } from '../../cluster/engine/rest.ts';
 import { selfIn } from '../../cluster/engine/self.ts';
 import { createTurns } from '../../cluster/engine/serial-queue.ts';
 import type { Units } from '../../cluster/engine/units.ts';
@@ -55,7 +56,7 @@ export function createEvery(deps: EveryDeps): EveryController {
   const ages = createAges<NodeWorkloadState>(({ name }) => name);
   let held: string | undefined;
   let known: { readonly started: Started; readonly programs: NodeUnits } | undefined;
-  let before = '';
+  let before = { states: '', sinceMs: 0 };
   let lastView: View | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
   const isDraining = () => nowMs() - drainedMs < DRAIN_MS || deps.holdsBack?.() === true;
@@ -110,10 +111,12 @@ export function createEvery(deps: EveryDeps): EveryController {
       turns.exclusive(async () => {
         lastView = view;
         const passed = await passAll(view, signal);
-        const now = passed.map(({ name, state }) => `${name} ${state}`).join();
-        // One workload may wait for another, which it sees in the next pass.
-        const nextMs = now === before ? LOOK_MS : SOON_MS;
-        before = now;
+        const states = passed.map(({ name, state }) => `${name} ${state}`).join();
+        const isChanged = states !== before.states;
+        if (isChanged) before = { states, sinceMs: nowMs() };
+        // One workload may wait for another, which it sees in the next pass; and what has just started serves soon.
+        const isSettled = !isChanged && !passed.some(({ state }) => state === 'waiting');
+        const nextMs = isSettled ? LOOK_MS : Math.min(LOOK_MS, Math.ceil((nowMs() - before.sinceMs) / 2));
         const { programs } = await load();
         const dueMs = workloads
           .flatMap(({ name }) => programs.of(name))
@@ -127,7 +130,7 @@ export function createEvery(deps: EveryDeps): EveryController {
           },
           conditions: passed.flatMap(({ conditions = [] }) => conditions),
           againMs: Math.max(SOON_MS, Math.min(nextMs, ...dueMs)),
-          restMs: SOON_MS,
+          restMs: Math.max(SOON_MS, restFor(view.get('registry')?.nodes.length ?? 0)),
         };
       }),
     isDraining,

@@ -133,12 +133,23 @@ async function filesOf({
   };
 }
 
+/** A disk seldom grows. */
+const DISK_MS = 600_000;
+let disk: { readonly folder: string; readonly bytes: number; readonly atMs: number } | undefined;
+
+async function diskBytes(folder: string): Promise<number> {
+  const atMs = clock.monotonicMs();
+  if (disk?.folder !== folder || atMs - disk.atMs >= DISK_MS)
+    disk = { folder, bytes: await files.totalBytes(folder), atMs };
+  return disk.bytes;
+}
+
 async function unitsOf(context: NodeContext, keys: readonly Buffer[]): Promise<NodeUnit[]> {
   const { address, me, paths, settings, view } = context;
   const [{ prometheus, alertmanager }, wanted] = [placesIn(paths), await filesOf(context)];
   const digestOf = (own: Files, words: readonly string[]): string =>
     digestOfConfig(JSON.stringify([own, words]), ...keys.map((key) => key.toString('hex')));
-  const bytes = retentionBytes(settings.workloads.monitoring.size, await files.totalBytes(paths.state));
+  const bytes = retentionBytes(settings.workloads.monitoring.size, await diskBytes(paths.state));
   const stores = prometheusArguments(
     prometheus.config,
     prometheus.data,

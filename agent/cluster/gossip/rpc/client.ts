@@ -5,6 +5,8 @@ import { type Connection, connect, type Endpoint, type Subscription } from './co
 /** Serf's commands, typed. Every call has a deadline and throws what {@link Connection.call} throws. */
 export interface SerfClient {
   members(): Promise<SerfMember[]>;
+  /** Those of these names that it knows. */
+  membersNamed(names: readonly string[]): Promise<SerfMember[]>;
   /**
    * Join by any of the addresses, `IP:port`. Serf tries them one by one, 10 s each at most.
    *
@@ -43,6 +45,11 @@ export function clientOf(connection: Connection): SerfClient {
   return {
     members: async () =>
       known('members', parseMembers(await connection.call('members', undefined, true, CALL_MS))),
+    membersNamed: async (names) => {
+      // A regular expression, which Serf anchors at both ends.
+      const filter = { Name: `(${names.map((name) => name.replace(/[!-/:-@[-`{-~]/g, '\\$&')).join('|')})` };
+      return known('members', parseMembers(await connection.call('members-filtered', filter, true, CALL_MS)));
+    },
     join: async (existing) =>
       known(
         'join',

@@ -55,7 +55,8 @@ export function followImages(
       if (registry === undefined) return {};
       const present = await files.list(folder);
       // k3s makes it when it starts here for the first time, which is no input.
-      if (present === undefined) return { againMs: RETRY_MS, restMs: RETRY_MS };
+      if (present === undefined)
+        return registry.kept?.[IMAGES] ? { againMs: RETRY_MS, restMs: RETRY_MS } : { restMs: REST_MS };
       const { missing, gone } = planArchives(
         readArchives(registry.kept?.[IMAGES]?.value),
         present.map(({ name }) => name),

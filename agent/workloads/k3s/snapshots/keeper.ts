@@ -28,6 +28,7 @@ export interface KubeSnapshots {
   tokens(cluster: string): Promise<Tokens | undefined>;
 }
 
+const INPUTS = ['cards', 'consensus', 'facts', 'gossip', 'ownCard', 'registry', 'workloads'] as const;
 const [LOOK_MS, REST_MS] = [10_000, 1_000];
 const LIMIT = 4 * 1024;
 const TOKENS = 'tokens.json';
@@ -78,12 +79,14 @@ export function createKubeSnapshots({ paths, channel, get, log }: KeeperDeps): K
     tokens,
     controller: {
       name: 'k3s-snapshots',
-      inputs: ['cards', 'consensus', 'facts', 'gossip', 'ownCard', 'registry', 'workloads'],
+      inputs: INPUTS,
       outputs: [],
+      // Most clusters have no Kubernetes.
+      reads: (view) => (begunIn(view)?.servers.length ? INPUTS.map((name) => view.get(name)) : []),
       async reconcile(view) {
         const me = ownCardOf(view)?.id;
         const { servers = [] } = begunIn(view) ?? {};
-        if (me === undefined || servers.length === 0) return { againMs: LOOK_MS };
+        if (me === undefined || servers.length === 0) return {};
         if (!isClean) await files.removeLeftovers(folder);
         isClean = true;
         const keeps = mayServe(view) && keepersAmong(servers, view.get('consensus')).includes(me);
