@@ -1,87 +1,77 @@
 /**
  * `npm run bench:idle -- COMMIT`: what an idle agent and the start of a command cost, beside an earlier commit. The two
- * clusters run at the same time, so that whatever else this machine does meets both.
+ * clusters run at the same time, so that whatever else this machine does meets both. `--json` prints the figures alone;
+ * `--nodes N` gives each cluster another size than five.
  */
-import { mkdtempDisposableSync } from 'node:fs';
-import * as path from 'node:path';
+import { parseArgs } from 'node:util';
 import { clock, run } from '../build/host.ts';
-import type * as Forming from '../test/cluster/forming.ts';
-import type * as Rig from '../test/cluster/namespaces/cluster.ts';
 import { ROOT } from '../test/images.ts';
+import { builtAgent } from './built-cluster.ts';
 import { sourcesOf } from './earlier.ts';
 import { median, table, verdict } from './figures.ts';
-import { idleUsage, medianOf } from './node-usage.ts';
+import { idleUsage, medianOf, type NodeUsage } from './node-usage.ts';
 
-const [commit = 'HEAD'] = process.argv.slice(2);
 /** By then an agent has released the memory of its start. */
-const CALM_MS = 70_000;
-/** All that an idle agent repeats within minutes falls into this time. */
-const IDLE_MS = 300_000;
-const RSS_MB = 75;
-const VERSION_RUNS = 100;
+const CALM_MS = 75_000;
+/** Nearly all that an idle agent repeats, it repeats each minute or more often. */
+const IDLE_MS = 120_000;
+const VERSION_RUNS = 60;
+const AIMS = { rssMB: 75, cpuShare: 1 / 3 };
+
+const { values, positionals } = parseArgs({
+  options: { json: { type: 'boolean' }, nodes: { type: 'string' } },
+  allowPositionals: true,
+});
+const [commit = 'HEAD'] = positionals;
+const nodes = Number(values.nodes ?? 5);
 
 await using made = new AsyncDisposableStack();
-// Each host has a /tmp of its own.
-const folder = made.use(mkdtempDisposableSync('/var/tmp/cos-idle-')).path;
-const clone = await sourcesOf(commit, made);
-const [old, fresh] = [await clusterOf(clone, 'old'), await clusterOf(ROOT, 'new')];
-await clock.pause(CALM_MS);
-const usages = await Promise.all([idleUsage(old, IDLE_MS), idleUsage(fresh, IDLE_MS)]);
-const [before, now] = [medianOf(usages[0]), medianOf(usages[1])];
-const [allBefore = 0, allNow = 0] = usages.map((nodes) => nodes.reduce((sum, it) => sum + it.agentCpu, 0));
-const [versionBefore = 0, versionNow = 0] = await versionMs(['old', 'new']);
-const rows = [
-  ['an idle node of three', commit, 'now', 'aim'],
-  [
-    'RSS of the agent, MiB',
-    before.agentRssMiB.toFixed(1),
-    now.agentRssMiB.toFixed(1),
-    `${RSS_MB} MB: ${verdict(now.agentRssMiB * 2 ** 20 <= RSS_MB * 1e6)}`,
-  ],
-  [
-    'CPU of the median agent, %',
-    before.agentCpu.toFixed(2),
-    now.agentCpu.toFixed(2),
-    `no more: ${verdict(now.agentCpu <= before.agentCpu)}`,
-  ],
-  [
-    'CPU of all three, one with the page, %',
-    allBefore.toFixed(2),
-    allNow.toFixed(2),
-    `no more: ${verdict(allNow <= allBefore)}`,
-  ],
-  [
-    'node-agent version, ms',
-    versionBefore.toFixed(1),
-    versionNow.toFixed(1),
-    `no more: ${verdict(versionNow <= versionBefore)}`,
-  ],
-];
-process.stdout.write(table(rows));
+const agents = [await builtAgent(await sourcesOf(commit, made), made), await builtAgent(ROOT, made)];
+const [clusters] = await Promise.all([
+  Promise.all(agents.map(({ form }) => form(nodes))),
+  clock.pause(CALM_MS),
+]);
+const usages = await Promise.all(clusters.map(({ machines }) => idleUsage(machines, IDLE_MS)));
+const versions = await versionMs(agents.map(({ program }) => program));
+const [before, now] = [figuresOf(usages[0], versions[0]), figuresOf(usages[1], versions[1])];
+process.stdout.write(
+  values.json ? `${JSON.stringify({ commit, nodes, before, now, aims: AIMS }, undefined, 2)}\n` : report(),
+);
+
+function figuresOf(all: readonly NodeUsage[] = [], startMs = Number.NaN) {
+  const cpus = all.map(({ agentCpu }) => agentCpu);
+  const meanCpu = cpus.reduce((sum, cpu) => sum + cpu, 0) / cpus.length;
+  return { ...medianOf(all), meanCpu, worstCpu: Math.max(...cpus), versionMs: startMs };
+}
+
+function report(): string {
+  const row = (what: string, figure: keyof typeof now, digits: number, aim = '') => [
+    ...[what, before[figure].toFixed(digits), now[figure].toFixed(digits)],
+    ...[(now[figure] / before[figure]).toFixed(2), aim],
+  ];
+  const isSmall = now.agentRssMiB * 2 ** 20 <= AIMS.rssMB * 1e6;
+  const isCheap = now.agentCpu <= AIMS.cpuShare * before.agentCpu;
+  return table([
+    [`an idle node of ${nodes}`, commit, 'now', 'ratio', 'aim'],
+    row('RSS of the agent, MiB', 'agentRssMiB', 1, `${AIMS.rssMB} MB: ${verdict(isSmall)}`),
+    row('CPU of the median agent, %', 'agentCpu', 2, `a third: ${verdict(isCheap)}`),
+    row('of the mean agent, %', 'meanCpu', 2),
+    row('of the busiest, which holds the page or leads, %', 'worstCpu', 2),
+    row('CPU of all engines, %', 'enginesCpu', 2),
+    row('processes and threads begun in a minute', 'begun', 1),
+    row('node-agent version, ms', 'versionMs', 1),
+  ]);
+}
 
 /** The median of each program, run in turns. */
-async function versionMs(names: readonly string[]): Promise<number[]> {
-  const times = names.map((): number[] => []);
+async function versionMs(programs: readonly string[]): Promise<number[]> {
+  const times = programs.map((): number[] => []);
   for (let round = 0; round < VERSION_RUNS; round += 1) {
-    for (const [at, name] of names.entries()) {
+    for (const [at, program] of programs.entries()) {
       const startMs = performance.now();
-      await run([path.join(folder, name, 'node-agent'), 'version']);
+      await run([program, 'version']);
       times[at]?.push(performance.now() - startMs);
     }
   }
   return times.map(median);
-}
-
-async function clusterOf(sources: string, name: string) {
-  const program = path.join(folder, name, 'node-agent');
-  await run([process.execPath, 'build/main.ts', 'agent', '--output', program], { cwd: sources });
-  // An agent refuses the settings that a later rig gives it.
-  const { createNamespaceCluster }: typeof Rig = await import(
-    `${sources}/test/cluster/namespaces/cluster.ts`
-  );
-  const { formCluster, newKey }: typeof Forming = await import(`${sources}/test/cluster/forming.ts`);
-  const cluster = await createNamespaceCluster({ hosts: 3, seed: { key: newKey() }, program });
-  made.defer(() => cluster.dispose());
-  await formCluster(cluster.machines);
-  return cluster.machines;
 }

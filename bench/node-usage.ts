@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { clock } from '../build/host.ts';
 import type { HostMachine } from '../test/cluster/namespaces/machine.ts';
 import { processesBeside } from '../test/cluster/namespaces/processes.ts';
@@ -16,35 +16,52 @@ export interface NodeUsage {
   readonly begun: number;
 }
 
-interface Counters {
-  readonly atMs: number;
-  readonly agentTicks: number;
-  readonly engineTicks: number;
-  readonly lastPid: number;
+/** What one node has used within some time. */
+export interface Spent {
+  readonly ms: number;
+  /** Processor time, with the small programs that the agent ran. */
+  readonly agentMs: number;
+  readonly enginesMs: number;
+  readonly begun: number;
+  /** On its cable, in both directions, by all its programs. */
+  readonly packets: number;
+  readonly bytes: number;
 }
 
 /** sysconf(_SC_CLK_TCK) is 100 on every Linux that we run on. */
 const MS_PER_TICK = 10;
-/** What {@link lastPidOf} itself begins: nsenter's child. */
+/** What {@link countersOf} itself begins: nsenter's child. */
 const OWN = 1;
 
 /** Measure all nodes at once while they are idle. */
 export async function idleUsage(machines: readonly HostMachine[], forMs: number): Promise<NodeUsage[]> {
+  return usageOf(machines, await spentDuring(machines, () => clock.pause(forMs)));
+}
+
+/** What each node spends while something happens. */
+export async function spentDuring(
+  machines: readonly HostMachine[],
+  act: () => Promise<unknown>,
+): Promise<Spent[]> {
   const before = await Promise.all(machines.map(countersOf));
-  await clock.pause(forMs);
+  await act();
   const after = await Promise.all(machines.map(countersOf));
-  return machines.map((machine, at) => {
-    const [from, to] = [before[at], after[at]];
-    if (from === undefined || to === undefined) throw new Error('no counters');
-    const spentMs = to.atMs - from.atMs;
-    const share = (ticks: number) => (100 * ticks * MS_PER_TICK) / spentMs;
+  return after.map((to, at) => {
+    const since = (counter: keyof Spent) => to[counter] - (before[at]?.[counter] ?? 0);
     return {
-      ...memoryOf(agentPid(machine)),
-      agentCpu: share(to.agentTicks - from.agentTicks),
-      enginesCpu: share(to.engineTicks - from.engineTicks),
-      begun: ((to.lastPid - from.lastPid - OWN) * 60_000) / spentMs,
+      ...{ ms: since('ms'), agentMs: since('agentMs'), enginesMs: since('enginesMs') },
+      ...{ begun: since('begun') - OWN, packets: since('packets'), bytes: since('bytes') },
     };
   });
+}
+
+export function usageOf(machines: readonly HostMachine[], spent: readonly Spent[]): NodeUsage[] {
+  return spent.map(({ ms, agentMs, enginesMs, begun }, at) => ({
+    ...memoryOf(machines[at] as HostMachine),
+    agentCpu: (100 * agentMs) / ms,
+    enginesCpu: (100 * enginesMs) / ms,
+    begun: (begun * 60_000) / ms,
+  }));
 }
 
 /** The middle of each figure. */
@@ -59,32 +76,68 @@ export function medianOf(usages: readonly NodeUsage[]): NodeUsage {
   };
 }
 
-async function countersOf(machine: HostMachine): Promise<Counters> {
-  const lastPid = Number(await machine.must(['cat', '/proc/sys/kernel/ns_last_pid']));
+async function countersOf(machine: HostMachine): Promise<Spent> {
+  const begun = Number(await machine.must(['cat', '/proc/sys/kernel/ns_last_pid']));
   const all = processesBeside(machine.init);
-  const ticks = (isAgent: boolean) =>
-    all
-      .filter(({ name }) => (name === 'node-agent') === isAgent)
-      .reduce((sum, { pid }) => sum + ticksOf(pid), 0);
-  return { atMs: clock.monotonicMs(), agentTicks: ticks(true), engineTicks: ticks(false), lastPid };
+  const cpuMs = (isAgent: boolean) =>
+    sum(all.filter(({ name }) => (name === 'node-agent') === isAgent).map(({ pid }) => cpuMsOf(pid)));
+  // Bytes and packets received, six more fields, and the same of those sent; proc_pid_net(5).
+  const fields =
+    /eth0:(.*)/
+      .exec(textOf(`/proc/${machine.init}/net/dev`))?.[1]
+      ?.trim()
+      .split(/\s+/) ?? [];
+  const both = (at: number) => Number(fields[at]) + Number(fields[at + 8]);
+  return {
+    ms: clock.monotonicMs(),
+    agentMs: cpuMs(true),
+    enginesMs: cpuMs(false),
+    begun,
+    packets: both(1),
+    bytes: both(0),
+  };
 }
 
-function agentPid(machine: HostMachine): number {
+/** Of its threads, by the scheduler's nanoseconds, and of its children that have ended: proc_pid_stat(5), fields 16 and 17. */
+function cpuMsOf(pid: number): number {
+  const stat = textOf(`/proc/${pid}/stat`);
+  // The name, in brackets, may hold blanks.
+  const ticks = sum(
+    stat
+      .slice(stat.lastIndexOf(')') + 2)
+      .split(' ')
+      .slice(13, 15)
+      .map(Number),
+  );
+  const threads = unlessGone(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+  const ns = sum(
+    threads.map((thread) => Number(textOf(`/proc/${pid}/task/${thread}/schedstat`).split(' ')[0])),
+  );
+  return ticks * MS_PER_TICK + ns / 1e6;
+}
+
+function memoryOf(machine: HostMachine): { agentRssMiB: number; agentOwnMiB: number } {
   const agent = processesBeside(machine.init).find(({ name }) => name === 'node-agent');
   if (agent === undefined) throw new Error(`no agent runs on ${machine.name}`);
-  return agent.pid;
-}
-
-/** User and system time of a process and of its children that have ended; proc_pid_stat(5), fields 14 to 17. */
-function ticksOf(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The name, in brackets, may hold blanks.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-}
-
-function memoryOf(pid: number): { agentRssMiB: number; agentOwnMiB: number } {
-  const text = readFileSync(`/proc/${pid}/status`, 'utf8');
+  const text = textOf(`/proc/${agent.pid}/status`);
   const mib = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) / 1024;
   return { agentRssMiB: mib('VmRSS'), agentOwnMiB: mib('RssAnon') };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((all, number) => all + number, 0);
+}
+
+function textOf(file: string): string {
+  return unlessGone(() => readFileSync(file, 'utf8')) ?? '';
+}
+
+/** A small program may end between the list of processes and the look at it. */
+function unlessGone<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes(String((error as NodeJS.ErrnoException).code))) return undefined;
+    throw error;
+  }
 }

@@ -1,156 +1,152 @@
 /**
- * `npm run bench:scale`: a cluster that grows to fifty nodes on this machine, each with the built agent, Serf and
- * wireguard-go, and five of them with etcd: how long a node takes to join, how busy this machine is meanwhile (all
- * nodes share its processors, which those of a cluster do not), and what each costs while nothing happens. `--json` prints the figures alone; `--nodes N` ends at another size.
+ * `npm run bench:scale -- COMMIT`: a cluster that grows to fifty nodes on this machine, each with the built agent, Serf and
+ * wireguard-go, and five of them with etcd: what idling, a join and a death cost each node at 10, 25 and 50 nodes, beside
+ * an earlier commit. All nodes share the processors, which those of a real cluster do not, so the two clusters grow one
+ * after the other. Without a commit it measures today's alone. `--json` prints the figures alone; `--nodes N` ends at
+ * another size, of at least 10.
  */
-import { cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { buildAgent } from '../build/agent/bundle.ts';
-import { openCache } from '../build/cache.ts';
 import { clock } from '../build/host.ts';
-import { formCluster, newKey } from '../test/cluster/forming.ts';
-import { createNamespaceCluster } from '../test/cluster/namespaces/cluster.ts';
-import type { HostMachine } from '../test/cluster/namespaces/machine.ts';
+import type { NamespaceCluster } from '../test/cluster/namespaces/cluster.ts';
 import { transcribe } from '../test/cluster/transcript.ts';
-import { median, seconds, table, verdict } from './figures.ts';
+import { ROOT } from '../test/images.ts';
+import { builtAgent } from './built-cluster.ts';
+import { sourcesOf } from './earlier.ts';
+import { seconds, table, verdict } from './figures.ts';
 import { allowManyNeighbours } from './neighbours.ts';
-import { idleUsage, medianOf, type NodeUsage } from './node-usage.ts';
+import { medianOf } from './node-usage.ts';
+import {
+  type Cost,
+  type EventCost,
+  growTo,
+  type Idle,
+  measureDeath,
+  measureIdle,
+  measureJoins,
+} from './scale-events.ts';
 
-const FIRST = 5;
-/** At each of these sizes the last five nodes join one after the other, and are timed. */
-const TIMED = 5;
-const AT_ONCE = 5;
-const IDLE_MS = 60_000;
-/** A node that has just come calls out each second for half a minute. */
-const CALM_MS = 35_000;
-const LIMIT_MS = 180_000;
-const AIMS = { rssMiB: 75, cpu: 1 };
+const FEW = 5;
+/** The timers of a new cluster settle within this time. */
+const CALM_MS = 20_000;
+/** Five nodes that started together do their work of each minute together; many do it at any time. */
+const IDLE_MS = { few: 60_000, between: 15_000, many: 30_000 };
+const AIMS = { idleShare: 1 / 3, idleGrowth: 1.2, joinGrowth: 1.5 };
 
-const { values } = parseArgs({ options: { json: { type: 'boolean' }, nodes: { type: 'string' } } });
-const say = (line: string) => void (values.json ? process.stderr : process.stdout).write(`${line}\n`);
-const sizes = [10, 25, 50]
-  .filter((size) => size < Number(values.nodes ?? 50))
-  .concat(Number(values.nodes ?? 50));
-
-interface Idle {
+interface Size {
   readonly nodes: number;
-  readonly load: number;
-  readonly usages: readonly NodeUsage[];
+  readonly idle: Idle;
+  readonly join?: EventCost;
+  readonly death?: EventCost;
 }
 
-const { file } = await buildAgent({
-  arch: process.arch === 'arm64' ? 'arm64' : 'x64',
-  cache: await openCache(),
+interface Run {
+  readonly name: string;
+  readonly sizes: readonly Size[];
+}
+
+const { values, positionals } = parseArgs({
+  options: { json: { type: 'boolean' }, nodes: { type: 'string' } },
+  allowPositionals: true,
 });
-const restoreNeighbours = allowManyNeighbours();
-const cluster = await createNamespaceCluster({ hosts: FIRST, seed: { key: newKey() }, program: file });
-const joins: { readonly nodes: number; readonly ms: readonly number[]; readonly busy: number }[] = [];
-let few: Idle | undefined;
-let many: Idle | undefined;
-try {
-  const startMs = clock.monotonicMs();
-  await formCluster(cluster.machines);
-  say(`${FIRST} nodes are one cluster after ${seconds(clock.monotonicMs() - startMs)} s`);
-  few = await idle();
-  for (const size of sizes) {
-    while (cluster.machines.length < size - TIMED) {
-      const group = Math.min(AT_ONCE, size - TIMED - cluster.machines.length);
-      await Promise.all(Array.from({ length: group }, () => join()));
-    }
-    // Those that came in groups are still meeting each other.
-    await clock.pause(CALM_MS);
-    const ms: number[] = [];
-    const before = processorTimes();
-    while (cluster.machines.length < size) ms.push(await join());
-    joins.push({ nodes: size, ms, busy: busyShare(before, processorTimes()) });
-    say(`node ${size - ms.length + 1} to ${size}: ready after ${ms.map(seconds).join(', ')} s`);
-  }
-  many = await idle();
-} catch (error) {
-  process.stderr.write(await transcribe(cluster, 'bench scale'));
-  throw error;
-} finally {
+const [commit] = positionals;
+const most = Number(values.nodes ?? 50);
+if (!Number.isInteger(most) || most < 10) throw new Error('--nodes must be at least 10');
+const sizes = [...[10, 25, 50].filter((size) => size + 3 <= most), most];
+const say = (line: string) => void (values.json ? process.stderr : process.stdout).write(`${line}\n`);
+
+await using made = new AsyncDisposableStack();
+made.defer(allowManyNeighbours());
+const agents = [{ name: 'now', ...(await builtAgent(ROOT, made)) }];
+if (commit !== undefined)
+  agents.push({ name: commit, ...(await builtAgent(await sourcesOf(commit, made), made)) });
+const clusters = await Promise.all(
+  agents.map(async ({ name, form }) => ({ name, cluster: await form(FEW) })),
+);
+await clock.pause(CALM_MS);
+const few = await Promise.all(clusters.map(({ cluster }) => measureIdle(cluster, IDLE_MS.few)));
+const runs: Run[] = [];
+for (const [at, { name, cluster }] of clusters.entries()) {
+  runs.unshift({ name, sizes: [{ nodes: FEW, idle: few[at] as Idle }, ...(await grow(name, cluster))] });
   await cluster.dispose();
-  restoreNeighbours();
 }
-report(few, many);
+process.stdout.write(values.json ? `${JSON.stringify({ runs, aims: AIMS }, undefined, 2)}\n` : report());
 
-/** One node more. @returns ms until it is a ready member that sees all others alive */
-async function join(): Promise<number> {
-  const machine = await cluster.add();
-  const startMs = clock.monotonicMs();
-  await machine.startAgent();
-  await machine.until(
-    'is a ready member',
-    ({ state, consensus }) => state === 'ready' && consensus !== undefined && consensus.place !== 'none',
-    LIMIT_MS,
-  );
-  return clock.monotonicMs() - startMs;
-}
-
-function processorTimes(): { readonly busyMs: number; readonly allMs: number } {
-  const times = cpus().map(({ times: { idle, ...busy } }) => ({
-    idle,
-    busy: Object.values(busy).reduce((sum, ms) => sum + ms, 0),
-  }));
-  const busyMs = times.reduce((sum, { busy }) => sum + busy, 0);
-  return { busyMs, allMs: times.reduce((sum, { idle }) => sum + idle, busyMs) };
-}
-
-/** Percent of all processors. */
-function busyShare(from: ReturnType<typeof processorTimes>, to: ReturnType<typeof processorTimes>): number {
-  return (100 * (to.busyMs - from.busyMs)) / (to.allMs - from.allMs);
-}
-
-async function idle(): Promise<Idle> {
-  const machines: readonly HostMachine[] = cluster.machines;
-  await clock.pause(CALM_MS);
-  const usages = await idleUsage(machines, IDLE_MS);
-  return { nodes: machines.length, load: loadavg()[0] ?? 0, usages };
-}
-
-function report(before: Idle, after: Idle): void {
-  if (values.json) {
-    process.stdout.write(`${JSON.stringify({ joins, idle: [before, after], aims: AIMS }, undefined, 2)}\n`);
-    return;
+async function grow(name: string, cluster: NamespaceCluster): Promise<Size[]> {
+  const measured: Size[] = [];
+  try {
+    for (const nodes of sizes) {
+      const joins = nodes === sizes[0] || nodes === most ? 2 : 1;
+      await growTo(cluster, nodes - joins);
+      const idle = await measureIdle(cluster, nodes === most ? IDLE_MS.many : IDLE_MS.between);
+      const join = await measureJoins(cluster, idle, joins);
+      measured.push({ nodes, idle, join, death: await measureDeath(cluster, idle) });
+      const cost = `costs each client ${join.agentMs.toFixed(0)} ms`;
+      say(`${name}, ${nodes} nodes: a node is ready after ${seconds(join.ms)} s, and ${cost}`);
+    }
+    return measured;
+  } catch (error) {
+    process.stderr.write(await transcribe(cluster, 'bench scale'));
+    throw error;
   }
-  const [a, b] = [medianOf(before.usages), medianOf(after.usages)];
-  const worst = (it: Idle, figure: keyof NodeUsage) => Math.max(...it.usages.map((usage) => usage[figure]));
-  const row = (what: string, figure: keyof NodeUsage, aim?: number) => [
-    what,
-    ...[a, b].flatMap((usage, at) => [
-      usage[figure].toFixed(2),
-      worst(at === 0 ? before : after, figure).toFixed(2),
-    ]),
-    (b[figure] / a[figure]).toFixed(2),
-    aim === undefined ? '' : `< ${aim}: ${verdict(b[figure] < aim)}`,
+}
+
+function report(): string {
+  const rows = (what: string, digits: number, of: (size: Size) => number | undefined) =>
+    runs.map((run, at) => [
+      at === 0 ? what : '',
+      run.name,
+      ...run.sizes.map((it) => of(it)?.toFixed(digits) ?? ''),
+    ]);
+  const head = (title: string) => [title, 'agent', ...[FEW, ...sizes].map((nodes) => `${nodes} nodes`)];
+  const costs = (of: (size: Size) => Cost | undefined) => [
+    ...rows("CPU of a client's agent, ms", 1, (it) => of(it)?.agentMs),
+    ...rows("CPU of a voter's agent, ms", 1, (it) => of(it)?.voterMs),
+    ...rows("CPU of a client's engines, ms", 1, (it) => of(it)?.enginesMs),
+    ...rows('packets of a client', 0, (it) => of(it)?.packets),
+    ...rows('bytes of a client', 0, (it) => of(it)?.bytes),
+    ...rows('writes to etcd', 1, (it) => of(it)?.etcdWrites),
   ];
-  const sized = [before, after].flatMap(({ nodes }) => [`${nodes} nodes`, 'worst']);
-  say(
-    `\nload ${before.load.toFixed(1)} at ${before.nodes} nodes, ${after.load.toFixed(1)} at ${after.nodes}`,
+  const event = (title: string, until: string, of: (size: Size) => EventCost | undefined) =>
+    table([head(title), ...rows(`ms until ${until}`, 0, (it) => of(it)?.ms), ...costs(of)]);
+  const idle = table([
+    head('idle, in each second'),
+    ...rows('CPU of the median agent, %', 2, idleCpu),
+    ...rows('RSS of the median agent, MiB', 1, (it) => medianOf(it.idle.usages).agentRssMiB),
+    ...costs((it) => it.idle.perSecond),
+  ]);
+  const join = event('one join, beyond idling', 'it is ready', (it) => it.join);
+  return ['', idle, join, event('one death, beyond idling', 'it is known', (it) => it.death), aims()].join(
+    '\n',
   );
-  say(
-    table([
-      ['an idle node', ...sized, 'ratio', 'aim'],
-      row('RSS of the agent, MiB', 'agentRssMiB', AIMS.rssMiB),
-      row('of it its own, MiB', 'agentOwnMiB'),
-      row('CPU of the agent, %', 'agentCpu', AIMS.cpu),
-      row('CPU of all engines, %', 'enginesCpu'),
-      row('processes and threads begun in a minute', 'begun'),
-    ]),
-  );
-  const first = median(joins[0]?.ms ?? []);
-  say(
-    table([
-      ['a node joins, up to', 'median s', 'best s', 'worst s', 'ratio', 'processors busy, %'],
-      ...joins.map(({ nodes, ms, busy }) => [
-        `${nodes} nodes`,
-        seconds(median(ms)),
-        seconds(Math.min(...ms)),
-        seconds(Math.max(...ms)),
-        (median(ms) / first).toFixed(2),
-        busy.toFixed(0),
-      ]),
-    ]),
-  );
+}
+
+function aims(): string {
+  const [now, before] = [runs.at(-1)?.sizes ?? [], runs.at(-2)?.sizes];
+  const row = (what: string, ratio: number, aim: number) => [
+    what,
+    ratio.toFixed(2),
+    aim.toFixed(2),
+    verdict(ratio <= aim),
+  ];
+  const share = (at: number) =>
+    row(
+      `idle CPU at ${now.at(at)?.nodes} nodes, of ${commit}`,
+      idleCpu(now.at(at)) / idleCpu(before?.at(at)),
+      AIMS.idleShare,
+    );
+  const joinMs = (at: number) => now.at(at)?.join?.agentMs ?? Number.NaN;
+  return table([
+    ['aim', 'ratio', 'at most', ''],
+    ...(before === undefined ? [] : [share(0), share(-1)]),
+    row(
+      `idle CPU at ${most} nodes, of that at ${FEW}`,
+      idleCpu(now.at(-1)) / idleCpu(now[0]),
+      AIMS.idleGrowth,
+    ),
+    row(`CPU of a join at ${most} nodes, of that at ${sizes[0]}`, joinMs(-1) / joinMs(1), AIMS.joinGrowth),
+  ]);
+}
+
+function idleCpu(size: Size | undefined): number {
+  return medianOf(size?.idle.usages ?? []).agentCpu;
 }
