@@ -12,7 +12,7 @@ const ROOMS = [
   // What everything stands on.
   ...wing(
     'base',
-    'errors.ts log.ts paths.ts plural.ts wall-time.ts version.ts config records media host host.ts',
+    'errors.ts log.ts paths.ts plural.ts last-result.ts wall-time.ts version.ts config records media host host.ts',
   ),
   ...wing('base', 'own-record.ts systemd.ts terminal'),
   // One node: who it is, what its seed says, how it is installed.

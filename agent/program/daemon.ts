@@ -78,11 +78,7 @@ export async function runDaemon({
   };
   const api = await serveApi(paths, () => snapshotOf(facts, refresh(), paths, cluster?.view()), cluster?.api);
   const stopReleasing = releaseMemory(log);
-  const tell = async (...words: string[]) => {
-    const failure = await manager.notify(...words);
-    if (failure !== undefined) log.warning('could not notify systemd', { words: words[0], failure });
-    return failure === undefined;
-  };
+  const tell = teller(manager, log);
   const [inputBell, statusBell] = [createBell(stop), createBell(stop)];
   let hasNews = true;
   const news = (wake: () => void) => () => {
@@ -153,17 +149,33 @@ export async function runDaemon({
   await Promise.all([followInputs(), followStatus()]);
   stopWatchdog?.();
   stopReleasing();
-  // systemd is not notified: the same process goes on.
-  if (stop.reason === AGAIN) {
+  await end({ stop, log, tell }, async () => {
     await cluster?.done;
     await api.close();
-    return;
-  }
+  });
+}
+
+type Tell = (...words: string[]) => Promise<boolean>;
+
+/** @returns whether systemd has the message */
+function teller(manager: ServiceManager, log: Log): Tell {
+  return async (...words) => {
+    const failure = await manager.notify(...words);
+    if (failure !== undefined) log.warning('could not notify systemd', { words: words[0], failure });
+    return failure === undefined;
+  };
+}
+
+async function end(
+  { stop, log, tell }: { stop: AbortSignal; log: Log; tell: Tell },
+  close: () => Promise<void>,
+) {
+  // systemd is not notified: the same process goes on.
+  if (stop.reason === AGAIN) return close();
   log.info('stopping', { signal: String(stop.reason) });
   const heard = new AbortController();
   const farewell = tell('STOPPING=1', 'STATUS=stopping').finally(() => heard.abort());
-  await cluster?.done;
-  await api.close();
+  await close();
   await Promise.race([farewell, clock.pause(FAREWELL_MS, heard.signal)]);
 }
 

@@ -3,7 +3,7 @@ import type { Store } from '../cluster/engine/store.ts';
 import type { Events } from '../cluster/events/recorder.ts';
 import { RESOURCES } from './observe.ts';
 
-/** What those who show the node are told, so that they need not poll. */
+/** Notifications for the parts that show the node, so that they need not poll. */
 export interface Listener {
   /** The key or the settings on the disk, or the cluster's settings, may have changed. */
   readonly inputs: () => void;
@@ -16,7 +16,7 @@ interface News extends Listener {
   follow(listener: Listener): void;
 }
 
-/** Passes news on to all listeners; those of resources and events by itself, until the signal. */
+/** Passes news on to all listeners. It follows resources, and events until the signal. */
 export function createNews(store: Store<Resources>, events: Pick<Events, 'follow'>, stop: AbortSignal): News {
   const listeners: Listener[] = [];
   const tell = (kind: keyof Listener) => () => {

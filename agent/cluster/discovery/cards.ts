@@ -1,22 +1,19 @@
 import { AgentError } from '../../base/errors.ts';
-import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import { conditionOf } from '../../node/status/status.ts';
 import type { Controller, Outcome, View } from '../engine/controller.ts';
-import type { KnownCard, Resources } from '../engine/resources.ts';
+import type { Resources } from '../engine/resources.ts';
 import { FEW_NODES, restFor } from '../engine/rest.ts';
 import { type CallResult, createCaller } from './caller.ts';
 import { type Call, type CallInputs, callKey } from './calls.ts';
-import { verifyCard } from './card.ts';
 import { answerCards, askForCards } from './card-exchange.ts';
+import { createCardStore } from './card-store.ts';
 import { createCardSaver, loadCards, SAVE_MS } from './cards-file.ts';
 import type { PeerChannel } from './channel/channel.ts';
 import type { Refused } from './channel/envelope.ts';
 import type { ChannelSelf, Peer } from './channel/types.ts';
-import { type CardTable, isNewProof, learn, without } from './known-cards.ts';
 import type { Liveness } from './liveness.ts';
 import type { Refusals } from './refusals.ts';
-import { createVerified } from './verified.ts';
 
 interface CardsDeps {
   readonly stateFolder: string;
@@ -51,51 +48,25 @@ const REGISTRY_MS = 4_000;
 /** Writes `cards`: asks contacts and members for their cards, answers the same question, keeps the newest. */
 export function createCards(deps: CardsDeps): Cards {
   const { log, now, channel } = deps;
-  let table: CardTable = new Map();
+  const store = createCardStore(deps);
   let loaded = false;
-  let ownSequence = 0;
   let answered = false;
   /** A report says that our identity is in use elsewhere: then no answer of another node settles it. */
   let disputed = false;
   /** The registry brings the cards of all members. */
   let hasRegistry = false;
   let nudge = () => {};
-  const verified = createVerified();
-  const sorted = lastResult((cards: CardTable) =>
-    [...cards.keys()].sort().map((id) => cards.get(id) as KnownCard),
-  );
   const patienceMs = REGISTRY_MS * (1 + deps.random());
   const ending = new AbortController();
   const saver = createCardSaver(deps.stateFolder, now);
 
-  const take = (value: unknown, from: string | 'registry' | 'disk'): void => {
-    const self = deps.self();
-    if (self === undefined || verified.has(value)) return;
-    const keys = from === 'registry' ? 'trusted' : self.keys.map(({ card }) => card);
-    const { known, refused } = verifyCard(value, { keys, range: self.range });
-    if (refused) {
-      // A newer agent passes on what it can read: that is no fault, and the last card that we could read stays.
-      if (from !== 'disk' && from !== 'registry' && refused.code !== 'newer') {
-        deps.refusals.record(from, refused.code, `it relayed a card that was refused: ${refused.reason}`);
-      }
-      return;
-    }
-    if (self.evicted.has(known.card.id) && known.card.id !== self.identity.id) return;
-    verified.add(known);
-    if (known.card.id !== self.identity.id) table = learn(table, known, undefined);
-    else if (known.card.sequence > ownSequence) {
-      ownSequence = known.card.sequence;
-      deps.onPast?.();
-    }
-  };
-
-  channel.handle('card', async (peer, body) => answerCards(table, deps.self(), peer, body));
+  channel.handle('card', async (peer, body) => answerCards(store.table(), deps.self(), peer, body));
 
   const exchange = async (target: Call): Promise<CallResult> => {
     const asked = await askForCards(
       (body) => channel.call(target, 'card', body, { signal: ending.signal }),
-      () => ({ table, self: deps.self(), needsNoOthers: answered && hasRegistry }),
-      (card) => take(card, target.address),
+      () => ({ table: store.table(), self: deps.self(), needsNoOthers: answered && hasRegistry }),
+      (card) => store.take(card, target.address),
     );
     if (asked.failed !== undefined) log.debug('no card', { peer: callKey(target), reason: asked.failed });
     disputed ||= asked.disputed;
@@ -107,24 +78,16 @@ export function createCards(deps: CardsDeps): Cards {
 
   return {
     forget() {
-      table = new Map();
-      verified.clear();
+      store.clear();
       nudge();
     },
-    ownSequence: () => ownSequence,
-    asked: () => ({ answered: answered && !disputed, known: loaded ? table.size : undefined }),
+    ownSequence: store.ownSequence,
+    asked: () => ({ answered: answered && !disputed, known: loaded ? store.table().size : undefined }),
     async admit(peer) {
       const refused = await deps.liveness.check(peer);
       if (refused) return refused;
       // A clone that stays out of the cluster is answered, but does not count as the node.
-      if (peer.card && peer.signed && peer.hash && !peer.standing.duplicate) {
-        const believed = { card: peer.card, signed: peer.signed, hash: peer.hash };
-        const proof = { address: peer.address, nowMs: now() };
-        if (!isNewProof(table, believed, proof)) return undefined;
-        verified.add(believed);
-        table = learn(table, believed, proof);
-        nudge();
-      }
+      if (!peer.standing.duplicate && store.prove(peer, now())) nudge();
       return undefined;
     },
     controller: {
@@ -132,11 +95,7 @@ export function createCards(deps: CardsDeps): Cards {
       inputs: ['contacts', 'gossip', 'registry', 'ownCard', 'facts'],
       outputs: ['cards'],
       whileHalted: true,
-      reads: ({ get }) => [
-        ...[get('contacts'), get('gossip'), get('ownCard'), get('facts')],
-        get('registry')?.nodes,
-        get('registry')?.evicted,
-      ],
+      reads: partsRead,
       async reconcile(view): Promise<Outcome> {
         nudge = view.nudge;
         const self = deps.self();
@@ -145,32 +104,24 @@ export function createCards(deps: CardsDeps): Cards {
         if (self === undefined || key === undefined || settings === undefined) return {};
         if (!loaded) {
           loaded = true;
-          for (const card of await loadCards(deps.stateFolder, log)) take(card, 'disk');
-          saver.loaded(table, key);
+          for (const card of await loadCards(deps.stateFolder, log)) store.take(card, 'disk');
+          saver.loaded(store.table(), key);
           deps.onPast?.();
         }
-        for (const { signed } of view.get('registry')?.nodes ?? []) take(signed, 'registry');
-        const all = table;
-        table = without(table, new Set([...self.evicted, self.identity.id]));
-        // The card of a node that is readmitted is taken again.
-        if (table !== all) verified.clear();
+        for (const { signed } of view.get('registry')?.nodes ?? []) store.take(signed, 'registry');
+        store.drop(new Set([...self.evicted, self.identity.id]));
+        const table = store.table();
         const { confirmed, quorum, place } = view.get('consensus') ?? {};
         hasRegistry = confirmed === true && quorum === true && view.get('registry') !== undefined;
         // A newcomer needs the voters first, and cannot answer hundreds of calls at once.
         const isPatient = answered && hasRegistry && place === 'client' && table.size >= FEW_NODES;
         const situation = { ...inputsOf(view), ownId: self.identity.id, cards: table, unanswered: !answered };
-        const againMs =
-          self.card === undefined
-            ? NO_CARD_MS
-            : caller.callDue({
-                ...situation,
-                peerPort: settings.discovery.port,
-                patienceMs: isPatient ? patienceMs : 0,
-              });
+        const how = { peerPort: settings.discovery.port, patienceMs: isPatient ? patienceMs : 0 };
+        const againMs = self.card === undefined ? NO_CARD_MS : caller.callDue({ ...situation, ...how });
         return {
-          outputs: { cards: sorted(table) },
+          outputs: { cards: store.sorted() },
           restMs: restFor(table.size),
-          ...(await saved(() => saver.save(table, key), againMs)),
+          ...(await saved(() => saver.save(store.table(), key), againMs)),
         };
       },
       async close() {
@@ -178,7 +129,7 @@ export function createCards(deps: CardsDeps): Cards {
         const [key] = deps.self()?.keys ?? [];
         if (key === undefined) return;
         await saver
-          .save(table, key, true)
+          .save(store.table(), key, true)
           .catch((error) => log.warning('cannot save the cards', { reason: String(error) }));
       },
     },
@@ -199,6 +150,11 @@ async function saved(
       conditions: [conditionOf(error)],
     };
   }
+}
+
+function partsRead({ get }: Pick<View, 'get'>): readonly unknown[] {
+  const { nodes, evicted } = get('registry') ?? {};
+  return [get('contacts'), get('gossip'), get('ownCard'), get('facts'), nodes, evicted];
 }
 
 function inputsOf(view: View): Pick<CallInputs, 'contacts' | 'members'> {

@@ -93,19 +93,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     const key = view.get('clusterKey');
     return key === undefined || deps.silent?.() ? [] : keyring(keysInUse(key));
   };
-  // The keys as of now, not of the last pass: a rotation continues when the resource has them.
-  const self = (): ChannelSelf | undefined => {
-    const { seen, current } = last;
-    if (seen === undefined || current === undefined) return undefined;
-    const [newest, ...others] = keys(current);
-    if (newest === undefined) return { ...seen, keys: [] };
-    const card = seen.card && renewMac(seen.card, newest.card);
-    const retired = [
-      ...inTime(current.get('clusterKey')?.previous ?? [], wallClock()),
-      ...(seen.retired ?? []),
-    ];
-    return { ...seen, card, keys: [newest, ...others], retired };
-  };
+  const self = () => selfNow(last, keys, wallClock());
   const channel: PeerChannel = createPeerChannel({
     log,
     refusals,
@@ -149,6 +137,9 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     past,
     machine: async () => machineOf(await machineIds(paths.state)),
     asked: () => ({ ...cards.asked(), graceMs: deps.graceMs?.() ?? GRACE_MS }),
+    subscribe(changed) {
+      pastChanged = changed;
+    },
   });
   return {
     controllers: [
@@ -166,12 +157,7 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
         moreJoins: deps.moreJoins,
       }),
       invalidKeyController(),
-      {
-        ...ownCard,
-        subscribe(changed) {
-          pastChanged = changed;
-        },
-      },
+      ownCard,
       cards.controller,
     ],
     channel,
@@ -190,6 +176,20 @@ interface LastPass {
   seen?: ChannelSelf | undefined;
   voters: readonly string[];
   port: number;
+}
+
+/** With the keys as of now, not of the last pass: a rotation continues when the resource has them. */
+function selfNow(
+  { seen, current }: LastPass,
+  keys: (view: View) => readonly DiscoveryKey[],
+  now: Date,
+): ChannelSelf | undefined {
+  if (seen === undefined || current === undefined) return undefined;
+  const [newest, ...others] = keys(current);
+  if (newest === undefined) return { ...seen, keys: [] };
+  const card = seen.card && renewMac(seen.card, newest.card);
+  const retired = [...inTime(current.get('clusterKey')?.previous ?? [], now), ...(seen.retired ?? [])];
+  return { ...seen, card, keys: [newest, ...others], retired };
 }
 
 /** Keeps the channel listening while the node has an identity, a port and a key. */

@@ -121,7 +121,7 @@ test("a living member's beacon is no news and does not age, a failed member's is
   assert.deepEqual([publish(heard, [first], living), publish(heard, [first], nobody)], [[first], [later]]);
 });
 
-test('a patient node calls a stranger only when no card has come by itself', () => {
+test('a patient node calls a stranger only when no other way has brought its card', () => {
   const base = {
     ownId: 'me',
     members: [],

@@ -19,7 +19,7 @@ import { CARD_BYTES, makeCard, parseCard } from './card.ts';
 import type { DiscoveryKey } from './cluster-keys.ts';
 import { readHostKey } from './host-key.ts';
 import type { OwnPast, PastFacts } from './own-past.ts';
-import { readVersions, type Versions } from './versions.ts';
+import { keepVersions, readVersions } from './versions.ts';
 
 /** We wrote our own card: it needs no checks. */
 export function ownCardOf(view: Pick<View, 'get'>): Card | undefined {
@@ -56,10 +56,10 @@ interface OwnCardDeps {
   readonly past: OwnPast;
   readonly machine: () => Promise<Machine>;
   readonly asked: () => Pick<PastFacts, 'answered' | 'known' | 'graceMs'>;
+  /** Takes a function to call when `seenSequence` or `asked` has changed. */
+  readonly subscribe?: (changed: () => void) => void;
 }
 
-/** While an engine is missing: it may be installed. */
-const ASK_AGAIN_MS = 60_000;
 /** For a clock that was set, a new host key or host name. */
 const LOOK_MS = 10_000;
 const AWAITED_MS = 250;
@@ -84,23 +84,15 @@ export function ownCardController(deps: OwnCardDeps): Controller {
   /** When the card was last made in this run. */
   let madeMs = Number.NEGATIVE_INFINITY;
   let signed: { readonly card: Card; readonly keyMark: string; readonly value: SignedCard } | undefined;
-  let versions: Versions | undefined;
-  let first: Promise<Versions> | undefined;
-  const askVersions = () => (deps.versions ?? readVersions)(deps.configFolder);
-  let askedMs = Number.NEGATIVE_INFINITY;
+  const engines = keepVersions(() => (deps.versions ?? readVersions)(deps.configFolder), deps.now);
   const hostKeyAt = lastResult((_mark: string | undefined) => readHostKey(deps.hostKeyFile));
   return {
     name: 'own-card',
     inputs: ['facts', 'clusterKey', 'links', 'mesh', 'consensus'],
     outputs: ['ownCard'],
     whileHalted: true,
-    reads: ({ get }) => [
-      get('facts'),
-      get('clusterKey'),
-      get('links'),
-      get('mesh')?.address,
-      get('consensus')?.genesis,
-    ],
+    reads: partsRead,
+    subscribe: (changed) => deps.subscribe?.(changed),
     async reconcile(view): Promise<Outcome> {
       const facts = view.get('facts');
       const identity = facts?.identity;
@@ -111,16 +103,9 @@ export function ownCardController(deps: OwnCardDeps): Controller {
       // The last card stays while this node has nothing newer to say: a halted node has no place in the mesh.
       const said = signed?.card.id === identity.id ? { outputs: { ownCard: signed.value } } : {};
       // While the mesh comes up.
-      if (key !== undefined) first ??= askVersions();
+      if (key !== undefined) engines.begin();
       if (!settings || !meshAddress || !key) return said;
-      // Not there yet, or too slow to say so while much else started: once more, as those of one release vote.
-      const incomplete = [versions?.serf, versions?.etcd].some(
-        (each) => each === 'missing' || each === 'unknown',
-      );
-      if (versions === undefined || (incomplete && deps.now() - askedMs >= ASK_AGAIN_MS)) {
-        versions = await ((versions === undefined && first) || askVersions());
-        askedMs = deps.now();
-      }
+      const versions = await engines.now();
       if (!lastKnown) {
         last = await readLast(file, deps.log);
         [machine, lastMachine] = [await deps.machine(), await loadMachine(deps.stateFolder)];
@@ -195,6 +180,10 @@ export function nextCard(last: Card | undefined, content: Omit<Card, 'sequence'>
   }
   const before = last?.id === content.id ? last.sequence : 0;
   return { ...content, sequence: Math.min(Math.max(before, seen) + 1, Number.MAX_SAFE_INTEGER) };
+}
+
+function partsRead({ get }: Pick<View, 'get'>): readonly unknown[] {
+  return [get('facts'), get('clusterKey'), get('links'), get('mesh')?.address, get('consensus')?.genesis];
 }
 
 function portsOf({ gossip, discovery, mesh, consensus }: Settings): Card['ports'] {

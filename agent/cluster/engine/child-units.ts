@@ -95,9 +95,7 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
     async observe(name, more) {
       const known = seen.get(name);
       const lives = known !== undefined && children.isRunning(known);
-      // Most nodes never start etcd.
-      if (!lives && (files.markOf(recordOf(name)) ?? files.markOf(logOf(name))) === undefined)
-        return { state: 'stopped', lastLines: [] };
+      if (!lives && areAbsent(recordOf(name), logOf(name))) return { state: 'stopped', lastLines: [] };
       const record = lives ? known : await load(name);
       const runs = lives || (record !== undefined && children.isRunning(record));
       const lastLines = runs && more === undefined ? [] : await logs.lastLines(logOf(name), 20);
@@ -116,14 +114,18 @@ export function childUnits(run: string, environment: Readonly<globalThis.Record<
       };
     },
 
-    async signal(name, signal) {
-      const record = await load(name);
-      return (
-        record !== undefined && children.handles(record.pid, signal) && children.sendSignal(record, signal)
-      );
-    },
+    signal: async (name, signal) => signalIfHandled(await load(name), signal),
   };
   return units;
+}
+
+/** Without a thread: most nodes never start etcd, and ask all the time. */
+function areAbsent(...paths: readonly string[]): boolean {
+  return paths.every((file) => files.markOf(file) === undefined);
+}
+
+function signalIfHandled(child: Child | undefined, signal: NodeJS.Signals): boolean {
+  return child !== undefined && children.handles(child.pid, signal) && children.sendSignal(child, signal);
 }
 
 /** The kernel ends a program that must not outlive us: prctl(2), PR_SET_PDEATHSIG, by setpriv(1). */

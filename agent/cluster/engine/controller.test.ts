@@ -199,7 +199,7 @@ test('a change of what a controller does not read causes no pass, and other news
   assert.deepEqual(seen, [undefined, 1, 3, 3]);
 });
 
-test('a halt that is told removes the outputs at once', async (t) => {
+test('a reported halt removes the outputs at once', async (t) => {
   let halted = false;
   const writer = {
     name: 'writer',

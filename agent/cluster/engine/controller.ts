@@ -229,7 +229,7 @@ async function loop(
 }
 
 /**
- * @returns runs one pass to its end: a pass that takes too long is aborted, `late` is told at once, and its end is awaited.
+ * @returns runs one pass to its end: a pass that takes too long is aborted, `late` is called at once, and its end is awaited.
  *   It throws when the pass took too long, whatever came of it; also when the process ends and the pass does not.
  */
 function createLimit(

@@ -13,6 +13,13 @@ const IDLE_MS = 600_000;
 /** systemd.exec(5): the properties that `systemctl show` prints. */
 const PROPERTIES = ['ActiveState', 'MainPID', 'ExecMainCode', 'ExecMainStatus', 'InvocationID'] as const;
 
+interface Idle {
+  readonly state: UnitState;
+  /** Of {@link invocationOf}. */
+  readonly mark: string | undefined;
+  readonly untilMs: number;
+}
+
 /**
  * Programs as units of systemd: `clusteros-<name>.service`, which the image brings. What they are configured
  * with is noted in the run folder together with the run of the unit that it belongs to.
@@ -32,10 +39,7 @@ export function systemdUnits(run: string): Units {
   /** The process of a unit that runs: while it lives, systemd need not be asked. */
   const alive = new Map<UnitName, Child & { configDigest: string | undefined }>();
   /** Units that do not run, as most nodes' etcd: only we start them, so that systemd need not be asked each time. */
-  const idle = new Map<
-    UnitName,
-    { readonly state: UnitState; readonly untilMs: number; readonly mark: string | undefined }
-  >();
+  const idle = new Map<UnitName, Idle>();
   /** So that a look that began before a start does not outlast it. */
   let starts = 0;
 

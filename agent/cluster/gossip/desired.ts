@@ -1,7 +1,7 @@
+import { createHash } from 'node:crypto';
 import type { Settings } from '../../base/config/settings.ts';
 import type { SignedCard } from '../../base/records/signed-card.ts';
 import { type ClusterKey, gossipKeys } from '../../node/identity/key-uses.ts';
-import { cardHash } from '../discovery/card.ts';
 import type { FoundCondition, View } from '../engine/controller.ts';
 import type { Member } from '../engine/resources.ts';
 import { selfIn } from '../engine/self.ts';
@@ -93,5 +93,6 @@ export function joinInput(
 function tagsOf(ownCard: SignedCard | undefined, peerPort: number): Record<string, string> {
   const peer = String(peerPort);
   if (ownCard === undefined) return { peer };
-  return { card: cardHash(ownCard), peer };
+  const hash = createHash('sha256').update(Buffer.from(ownCard.body, 'base64')).digest('hex');
+  return { card: hash.slice(0, 16), peer };
 }

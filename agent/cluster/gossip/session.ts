@@ -3,7 +3,7 @@ import { clock } from '../../base/host.ts';
 import type { Member } from '../engine/resources.ts';
 import type { SerfSettings } from './config.ts';
 import { refusalsIn } from './log-lines.ts';
-import { datedMembers } from './members.ts';
+import { createMemberList } from './member-list.ts';
 import { connectSerf, type SerfClient } from './rpc/client.ts';
 import type { Endpoint } from './rpc/connection.ts';
 
@@ -29,12 +29,6 @@ export interface Session {
   expectNew(): void;
 }
 
-/** No event tells that a member is leaving, and Serf drops events silently when 512 wait: the list is the truth. */
-const MEMBERS_MS = 60_000;
-/** With events of more members than these, some may have been dropped. */
-const MOST_NAMED = 32;
-/** A question shows whether Serf still answers. */
-const ASK_MS = 5_000;
 /** Serf repeats the last 512 lines of its log to each new listener: of one that ran before us they are old. */
 const REPLAY_MS = 1_000;
 
@@ -48,13 +42,8 @@ export function createSession(
 ): Session {
   let client: SerfClient | undefined;
   let tagsSet: Readonly<Record<string, string>> | undefined;
-  let members: readonly Member[] = [];
-  let membersMs = Number.NEGATIVE_INFINITY;
+  const list = createMemberList();
   let silentSinceMs: number | undefined;
-  let stale = true;
-  /** By events, which are up to three seconds old: Serf is asked how these members are now. */
-  const named = new Set<string>();
-  let askedMs = Number.NEGATIVE_INFINITY;
   let started = false;
 
   async function connected(endpoint: Endpoint): Promise<SerfClient> {
@@ -63,7 +52,7 @@ export function createSession(
     const quietUntilMs = started ? 0 : clock.monotonicMs() + REPLAY_MS;
     try {
       await fresh.onMemberEvent((_event, about) => {
-        for (const { id } of about) named.add(id);
+        for (const { id } of about) list.note(id);
         onNews();
       });
       await fresh.onLog('WARN', (entry) => {
@@ -77,7 +66,7 @@ export function createSession(
     fresh.ended.addEventListener('abort', onNews, { once: true });
     client = fresh;
     tagsSet = undefined;
-    stale = true;
+    list.markStale();
     started = false;
     return fresh;
   }
@@ -92,25 +81,15 @@ export function createSession(
       const gone = Object.keys(tagsSet ?? {}).filter((name) => !(name in tags));
       await serf.tags(tags, gone);
       tagsSet = { ...tags };
-      named.add(self);
+      list.note(self);
     }
-    const isWhole = stale || named.size > MOST_NAMED || nowMs - membersMs >= MEMBERS_MS;
-    if (!isWhole && named.size === 0 && nowMs - askedMs < ASK_MS) return;
-    // Before the request: changes during the answer must trigger another one.
-    const names = named.size === 0 ? [self] : [...named];
-    named.clear();
-    [stale, askedMs] = [false, nowMs];
-    if (isWhole) membersMs = nowMs;
-    const found = await (isWhole ? serf.members() : serf.membersNamed(names));
-    const others = isWhole ? [] : members.filter(({ id }) => !names.includes(id));
-    const next = datedMembers(members, [...others, ...found], nowMs);
-    if (!isDeepStrictEqual(next, members)) members = next;
+    await list.refresh(serf, self, nowMs);
   }
 
   function close(): void {
     const old = client;
     client = undefined;
-    stale = true;
+    list.markStale();
     old?.close();
   }
 
@@ -126,7 +105,7 @@ export function createSession(
       }
     },
     get members() {
-      return members;
+      return list.now();
     },
     get silentSinceMs() {
       return silentSinceMs;
@@ -134,9 +113,7 @@ export function createSession(
     get open() {
       return client !== undefined && !client.ended.aborted;
     },
-    markStale: () => {
-      stale = true;
-    },
+    markStale: list.markStale,
     reset: () => {
       close();
       silentSinceMs = undefined;

@@ -56,6 +56,44 @@ export function meshController(
   otherRanges: (settings: Settings) => readonly OwnRange[] = () => [],
 ): Controller {
   const keeper = addressKeeper(state);
+  const peering = createPeering(wireguard);
+  return {
+    name: 'mesh',
+    inputs: ['facts', 'clusterKey', 'links', 'cards', 'gossip', 'registry', 'consensus'],
+    outputs: ['mesh'],
+    urgent: ['facts', 'clusterKey', 'links'],
+    // Service addresses move with their holders.
+    urgentIn: ({ get }) => (get('registry')?.holders ?? []).map(({ fence }) => fence).join(),
+    reads: partsRead,
+    async reconcile(view, signal) {
+      const node = nodeOf(view);
+      if (node === undefined) return {};
+      const { mesh } = node.settings;
+      const { claim, conditions: ofClaim } = await keeper.update(addressInputs(node, view));
+      if (claim === undefined) return notReady(undefined, [...ofClaim, rangeFull(mesh.range)]);
+      const { address } = claim;
+      const links = view.get('links') ?? [];
+      const conflict = rangeConflict(links, mesh.interface, parseRange(mesh.range), mesh.range);
+      if (conflict !== undefined) return notReady(address, [...ofClaim, conflict]);
+      const ranges = [meshRange(mesh.range), ...otherRanges(node.settings)];
+      const conditions = [...ofClaim, ...rangeOverlap(links, gateway.routes(), mesh.interface, ranges)];
+      if (!node.hasKey) return notReady(address, conditions);
+      try {
+        const outcome = await peering.pass(node, address, view, signal);
+        return { ...outcome, conditions: [...conditions, ...(outcome.conditions ?? [])] };
+      } catch (error) {
+        // The next pass reads everything again.
+        peering.forget();
+        if (!(error instanceof AgentError) || isOnlyLate(error, view.get('mesh'), address)) throw error;
+        return notReady(address, [...conditions, conditionOf(error)]);
+      }
+    },
+    close: async () => peering.close(),
+  };
+}
+
+/** Keeps the interface and its peers, once the node has an address. */
+function createPeering(wireguard: (name: string) => Wireguard) {
   const startedMs = clock.monotonicMs();
   let contacts: Contacts = new Map();
   let wantedBefore: ReadonlyMap<string, string | undefined> = new Map();
@@ -112,6 +150,7 @@ export function meshController(
   }
 
   async function pass(node: Node, address: string, view: View, signal: AbortSignal): Promise<Outcome> {
+    nudge = view.nudge;
     const { peers, againMs, nowMs } = await peersFor(node, address, view, signal);
     const names = namesFor(node, view);
     const nameOf = (id: string) => names.get(id) ?? id;
@@ -132,38 +171,9 @@ export function meshController(
   }
 
   return {
-    name: 'mesh',
-    inputs: ['facts', 'clusterKey', 'links', 'cards', 'gossip', 'registry', 'consensus'],
-    outputs: ['mesh'],
-    urgent: ['facts', 'clusterKey', 'links'],
-    // Service addresses move with their holders.
-    urgentIn: ({ get }) => (get('registry')?.holders ?? []).map(({ fence }) => fence).join(),
-    reads: partsRead,
-    async reconcile(view, signal) {
-      nudge = view.nudge;
-      const node = nodeOf(view);
-      if (node === undefined) return {};
-      const { mesh } = node.settings;
-      const { claim, conditions: ofClaim } = await keeper.update(addressInputs(node, view));
-      if (claim === undefined) return notReady(undefined, [...ofClaim, rangeFull(mesh.range)]);
-      const { address } = claim;
-      const links = view.get('links') ?? [];
-      const conflict = rangeConflict(links, mesh.interface, parseRange(mesh.range), mesh.range);
-      if (conflict !== undefined) return notReady(address, [...ofClaim, conflict]);
-      const ranges = [meshRange(mesh.range), ...otherRanges(node.settings)];
-      const conditions = [...ofClaim, ...rangeOverlap(links, gateway.routes(), mesh.interface, ranges)];
-      if (!node.hasKey) return notReady(address, conditions);
-      try {
-        const outcome = await pass(node, address, view, signal);
-        return { ...outcome, conditions: [...conditions, ...(outcome.conditions ?? [])] };
-      } catch (error) {
-        // The next pass reads everything again.
-        own.forget();
-        if (!(error instanceof AgentError) || isOnlyLate(error, view.get('mesh'), address)) throw error;
-        return notReady(address, [...conditions, conditionOf(error)]);
-      }
-    },
-    async close() {
+    pass,
+    forget: own.forget,
+    close() {
       watch.close();
       own.close();
     },

@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import { AgentError } from '../../base/errors.ts';
 import type { KernelWatch } from '../../base/host/netlink.ts';
+import type { InterfaceNews } from '../../base/host/netlink-messages.ts';
 import { boottime, files, netlink } from '../../base/host.ts';
 import { createTurns } from '../engine/serial-queue.ts';
 import type { Units } from '../engine/units.ts';
@@ -119,18 +120,8 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         evidence: stderr.trim(),
       });
     },
-    watch: (call) =>
-      netlink.watchInterfaces((news) => {
-        if (news !== undefined && news.name !== name) return;
-        // Service addresses are the roles' business.
-        if (news?.kind === 'link' ? news.mtu !== wanted?.mtu : news?.prefix !== 32) call();
-      }),
-    async configure(config, signal, only) {
-      const { code, stderr } = await (only === undefined
-        ? wg(['syncconf', name, '/dev/stdin'], { input: renderConfig(config), signal })
-        : wg(['set', name, ...renderChanges(only)], { signal }));
-      if (code !== 0) throw refusedConfig(config.port, stderr);
-    },
+    watch: (call) => netlink.watchInterfaces((news) => mayBeDamage(news, name, wanted?.mtu) && call()),
+    configure: (config, signal, only) => configure(name, config, signal, only),
     holdAddress(address, untilMs) {
       // Several times in each lease: for longer than before it takes one program, not two.
       const isFirst = !held.has(address);
@@ -161,6 +152,24 @@ export function createWireguard(run: string, name: string, units: Units): Wiregu
         await made.remove();
       }),
   };
+}
+
+async function configure(
+  name: string,
+  config: MeshConfig,
+  signal?: AbortSignal,
+  only?: PeerChanges,
+): Promise<void> {
+  const { code, stderr } = await (only === undefined
+    ? wg(['syncconf', name, '/dev/stdin'], { input: renderConfig(config), signal })
+    : wg(['set', name, ...renderChanges(only)], { signal }));
+  if (code !== 0) throw refusedConfig(config.port, stderr);
+}
+
+/** Service addresses are the roles' business. @param news absent when some were lost. Pure. */
+function mayBeDamage(news: InterfaceNews | undefined, name: string, mtu: number | undefined): boolean {
+  if (news === undefined) return true;
+  return news.name === name && (news.kind === 'link' ? news.mtu !== mtu : news.prefix !== 32);
 }
 
 async function existing(name: string, units: Units, signal?: AbortSignal): Promise<Interface | undefined> {

@@ -6,7 +6,6 @@ import type { Log } from '../../base/log.ts';
 import type { Genesis } from '../../base/records/card.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import { isForNewer, jsonIn } from '../../base/records/records.ts';
-import { ownCardOf } from '../discovery/own-card.ts';
 import type { Controller, FoundCondition, Outcome, View } from '../engine/controller.ts';
 import { restFor } from '../engine/rest.ts';
 import { selfIn } from '../engine/self.ts';
@@ -152,8 +151,11 @@ function desiredOf(view: View): Desired | undefined {
   const self = selfIn(view);
   const signed = view.get('ownCard');
   const address = view.get('mesh')?.address;
-  const card = ownCardOf(view);
-  if (!self || !signed || !card || !address) return undefined;
+  if (!self || !signed || !address) return undefined;
+  const card = JSON.parse(Buffer.from(signed.body, 'base64').toString('utf8')) as {
+    name: string;
+    sequence: number;
+  };
   const { identity, settings } = self;
   const { name, sequence } = card;
   return {

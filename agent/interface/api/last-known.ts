@@ -28,7 +28,7 @@ interface Written extends Omit<LastKnown, 'ageMs'> {
 }
 
 /**
- * @returns marks it as current again, at a cost that does not depend on its size; false when it must be written anew
+ * @returns marks it as current again, at a cost that does not depend on its size; false when it must be written again
  * @throws AgentError `file.unwritable`
  */
 export async function writeLastKnown(

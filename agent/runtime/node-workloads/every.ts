@@ -56,7 +56,7 @@ export function createEvery(deps: EveryDeps): EveryController {
   const ages = createAges<NodeWorkloadState>(({ name }) => name);
   let held: string | undefined;
   let known: { readonly started: Started; readonly programs: NodeUnits } | undefined;
-  let before = { states: '', sinceMs: 0 };
+  const pauseAfter = createPace(nowMs);
   let lastView: View | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
   const isDraining = () => nowMs() - drainedMs < DRAIN_MS || deps.holdsBack?.() === true;
@@ -111,12 +111,7 @@ export function createEvery(deps: EveryDeps): EveryController {
       turns.exclusive(async () => {
         lastView = view;
         const passed = await passAll(view, signal);
-        const states = passed.map(({ name, state }) => `${name} ${state}`).join();
-        const isChanged = states !== before.states;
-        if (isChanged) before = { states, sinceMs: nowMs() };
-        // One workload may wait for another, which it sees in the next pass; and what has just started serves soon.
-        const isSettled = !isChanged && !passed.some(({ state }) => state === 'waiting');
-        const nextMs = isSettled ? LOOK_MS : Math.min(LOOK_MS, Math.ceil((nowMs() - before.sinceMs) / 2));
+        const nextMs = pauseAfter(passed);
         const { programs } = await load();
         const dueMs = workloads
           .flatMap(({ name }) => programs.of(name))
@@ -150,6 +145,24 @@ export function createEvery(deps: EveryDeps): EveryController {
     resume() {
       held = undefined;
     },
+  };
+}
+
+/**
+ * One workload may wait for another, which it sees in the next pass; and what has just started serves soon. So the looks
+ * are close after a change, and grow apart while a workload waits.
+ *
+ * @returns ms until the next look
+ */
+function createPace(
+  nowMs: () => number,
+): (passed: readonly Pick<NodeWorkloadState, 'name' | 'state'>[]) => number {
+  let before = { states: '', sinceMs: 0 };
+  return (passed) => {
+    const states = passed.map(({ name, state }) => `${name} ${state}`).join();
+    if (states !== before.states) before = { states, sinceMs: nowMs() };
+    else if (!passed.some(({ state }) => state === 'waiting')) return LOOK_MS;
+    return Math.min(LOOK_MS, Math.ceil((nowMs() - before.sinceMs) / 2));
   };
 }
 
