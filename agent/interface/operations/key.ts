@@ -16,7 +16,7 @@ export const rotateKey = defineOperation({
   request: emptyRequest,
   response: doneSchema,
   needs: ['quorum'],
-  async handle({ etcd, get, now }: CoreContext) {
+  async handle({ etcd, get, now }: Pick<CoreContext, 'etcd' | 'get' | 'now'>) {
     const key = get('clusterKey')?.current;
     if (key === undefined) throw notNow('this node holds no cluster key');
     // Not this node's copy: after a restart of etcd it may lack an eviction or a node.

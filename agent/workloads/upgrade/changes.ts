@@ -1,6 +1,6 @@
 /** What the commands of operators make of the record. Pure. All throw AgentError `upgrade.not-now`. */
 import { AgentError } from '../../base/errors.ts';
-import { MOST_SKIPPED, titleOf, type Upgrade } from './record.ts';
+import { LARGEST_BATCH, MOST_SKIPPED, titleOf, type Upgrade } from './record.ts';
 
 type Start = Omit<Upgrade, 'version' | 'state' | 'draining' | 'restarting'>;
 
@@ -9,6 +9,10 @@ export function started(before: Upgrade | undefined, start: Start): Upgrade {
   if (before !== undefined && continues(before, start.bundle)) return { ...before, source: start.source };
   needEnded(before);
   return { ...start, version: 1, state: 'running', draining: [], restarting: [] };
+}
+
+export function defaultBatch(nodes: number): number {
+  return Math.min(LARGEST_BATCH, Math.ceil(nodes / 10));
 }
 
 export function continues({ state, back, bundle }: Upgrade, given: string): boolean {

@@ -14,6 +14,7 @@ import type { ServiceContext } from '../../runtime/contract/service.ts';
 import {
   cancelled,
   continues,
+  defaultBatch,
   needEnded,
   notNow,
   paused,
@@ -26,7 +27,6 @@ import { checkSchema, type createCheck } from './check.ts';
 import { planOrder, stepOf } from './order.ts';
 import { paceSchema } from './pace.ts';
 import {
-  LARGEST_BATCH,
   MOST_SKIPPED,
   parseUpgrade,
   type Report,
@@ -119,7 +119,7 @@ export const startUpgrade = defineOperation({
         ...{ bundle, build, epoch, trialSeconds, back: false, run: randomUUID(), skipped: idsOf(deps, skip) },
         cluster: deps.get('consensus')?.genesis?.uuid ?? '',
         source: ownCardOf(deps)?.id ?? '',
-        batch: batch ?? Math.min(LARGEST_BATCH, Math.ceil(membersOf(deps).length / 10)),
+        batch: batch ?? defaultBatch(membersOf(deps).length),
       }),
     );
   },

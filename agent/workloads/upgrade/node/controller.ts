@@ -14,7 +14,7 @@ import { servesStorage } from '../../storage/restart.ts';
 import { type Report, upgradeIn } from '../record.ts';
 import { isInQuorum } from './gate.ts';
 import { readJournal } from './journal.ts';
-import { realMachine } from './machine.ts';
+import type { realMachine } from './machine.ts';
 import { Participant, type Standing } from './participant.ts';
 
 interface OwnPart extends Controller {
@@ -36,6 +36,7 @@ export function createOwnPart(
   context: ServiceContext,
   slots: Slots,
   wakeDriver: () => Promise<unknown>,
+  machineOf: typeof realMachine,
 ): OwnPart {
   const stop = new AbortController();
   let image: RunningImage | undefined;
@@ -68,7 +69,7 @@ export function createOwnPart(
       const me = selfIn(view)?.identity.id;
       if (me === undefined) return {};
       participant ??= new Participant(
-        realMachine(context, slots, image, me, stop.signal),
+        machineOf(context, slots, image, me, stop.signal),
         await readJournal(context.paths),
       );
       const [current, before] = [upgradeIn(view), standing()];

@@ -1,0 +1,49 @@
+/** The workloads of a light node. SLURM's are real; the page and munge are stand-ins that run no program. */
+import { clock } from '../../../../agent/base/host.ts';
+import type { NodeWorkload, Role } from '../../../../agent/runtime/contract/workload.ts';
+import { page } from '../../../../agent/workloads/page/workload.ts';
+import { createSlurmController } from '../../../../agent/workloads/slurm/controller.ts';
+import { NOT_LOOKED_AT } from '../../../../agent/workloads/slurm/hardware/hardware.ts';
+import { munge } from '../../../../agent/workloads/slurm/munge/workload.ts';
+import { CONTROLLER, createSlurmNode } from '../../../../agent/workloads/slurm/node.ts';
+import type { Machine } from '../machine.ts';
+
+/** No more than any machine has: slurmd compares. */
+const HARDWARE = { ...NOT_LOOKED_AT, processors: 1, memory: 1_024 };
+
+/** Two looks at SLURM. */
+const ATTENTION_MS = 18_000;
+
+/** New for each boot, since workloads keep state. */
+export function createWorkloads({ hasSlurm, tendsRarely }: Machine): {
+  roles: Role[];
+  everywhere: NodeWorkload[];
+} {
+  const roles: Role[] = [{ ...page, health: async () => true }];
+  if (!hasSlurm) return { roles, everywhere: [] };
+  const slurmNode = createSlurmNode(clock.monotonicMs, undefined, async () => HARDWARE);
+  return {
+    roles: [...roles, createSlurmController()],
+    everywhere: [
+      { name: munge.name, placement: munge.placement, units: munge.units },
+      tendsRarely ? tendingRarely(slurmNode) : slurmNode,
+    ],
+  };
+}
+
+/** The routine looks of a thousand nodes would take a core. These look only around a drain, and after a move of the controller. */
+function tendingRarely(workload: NodeWorkload): NodeWorkload {
+  let fence: string | undefined;
+  let untilMs = 0;
+  return {
+    ...workload,
+    units(context) {
+      const now = context.view.get('registry')?.reports?.[CONTROLLER]?.fence ?? fence;
+      if (context.isDraining() || (fence ?? now) !== now) untilMs = clock.monotonicMs() + ATTENTION_MS;
+      fence = now;
+      return workload.units(context);
+    },
+    tend: async (context, signal) =>
+      (clock.monotonicMs() < untilMs && (await workload.tend?.(context, signal))) || [],
+  };
+}
