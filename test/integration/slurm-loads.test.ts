@@ -2,7 +2,6 @@
 /** The queue with more kinds of jobs, loads and faults than slurm.test.ts has, in containers of the image. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { LostJob } from '../../agent/workloads/slurm/recovery/record.ts';
 import { clock } from '../../build/host.ts';
 import type { DockerCluster } from '../cluster/docker/cluster.ts';
 import type { DockerMachine } from '../cluster/docker/machine.ts';
@@ -10,7 +9,7 @@ import { settled } from '../cluster/forming.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { FAULTS } from '../cluster/slurm/faults.ts';
-import { drained, eachRanOnce, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
+import { drained, eachRanOnce, queueOn, submit } from '../cluster/slurm/ledger.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventually, eventuallyHolds } from '../cluster/waits.ts';
 import { depth } from '../depth.ts';
@@ -120,17 +119,8 @@ describe('SLURM under loads and faults', { skip: depth('more kinds of jobs, load
       [],
     );
     await eachRanOnce(cluster.machines, majority, other);
-    const ledger = await readLedger(cluster.machines);
-    const areListed = async () => {
-      const { jobs }: { jobs: LostJob[] } = JSON.parse(
-        await other.must(['node-agent', 'slurm', 'lost', '--json']),
-      );
-      assert.deepEqual(
-        cutOff.filter(({ tag, job }) => !ledger.has(tag) && !jobs.some(({ was }) => was === job)),
-        [],
-      );
-    };
-    await eventuallyHolds('the jobs of the smaller side are listed', areListed, SOON);
+    const haveRun = () => eachRanOnce(cluster.machines, cutOff, other);
+    await eventuallyHolds('the smaller side has handed its jobs over', haveRun, SOON);
   });
 
   scenario(

@@ -5,34 +5,31 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { stepOf, USUAL } from '../../agent/base/config/steps.ts';
 import { clock } from '../../build/host.ts';
 import { chance } from '../chance.ts';
 import type { DockerCluster } from '../cluster/docker/cluster.ts';
 import { holderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
-import { CRASH, FAULTS, POWER, signalSlurmd } from '../cluster/slurm/faults.ts';
+import { CRASH, FAULTS, POWER_UNCOPIED, signalSlurmd } from '../cluster/slurm/faults.ts';
+import {
+  assertCancelHolds,
+  assertLateHandOver,
+  assertSecondCrashLosesNothing,
+} from '../cluster/slurm/hand-over.ts';
 import { type Accepted, drained, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { upgradeSlurm } from '../cluster/slurm/newer-packages.ts';
 import { assertSubmittedAsUsers } from '../cluster/slurm/own-jobs.ts';
+import { QUICK_BACKFILL, runRounds } from '../cluster/slurm/rounds.ts';
 import { told } from '../cluster/transcript.ts';
 import { eventually } from '../cluster/waits.ts';
 import { depth, howMany } from '../depth.ts';
 
 const NODES = 3;
 const ROLE = 'slurm-controller';
-const STATE = '/var/lib/clusteros/slurm';
-const ROUNDS = howMany(1, 30, 'faults of the machine with the controller', 45);
+const ROUNDS = howMany(1, 30, 'faults of the machine with the controller', 13);
 /** What the sum of a slow disk and two busy processors may take. */
 const LIMIT_MS = 300_000;
 const SOON = { deadlineMs: LIMIT_MS, everyMs: 1_000 };
-/**
- * A submission that was younger than this when the power went may be gone with it: 200 ms between two copies and the
- * time of one copy, and the delay of disk, processor and network that the pinned step allows.
- */
-const YOUNG_MS = 250 + stepOf(USUAL).lateMs;
-/** The next controller leaves out 10,000 numbers. */
-const NUMBERS_OF_ONE = 5_000;
 /** SLURM saves what runs at most this late, so that a job which began later begins again. */
 const SAVED_MS = 8_000;
 
@@ -56,7 +53,10 @@ describe('SLURM on unconfigured machines', () => {
   ];
 
   before(async () => {
-    ({ cluster, end } = await slurmCluster('cosslurm', '10.95.0.0/16'));
+    ({ cluster, end } = await slurmCluster('cosslurm', '10.95.0.0/16', {
+      extra: [QUICK_BACKFILL],
+      timers: 'fast',
+    }));
   });
   after(() => end?.());
 
@@ -105,7 +105,7 @@ describe('SLURM on unconfigured machines', () => {
       const pauses = accepted.map(({ atMs }, index) => atMs - (accepted[index - 1]?.atMs ?? atMs));
       t.diagnostic(`the longest pause between two submissions: ${Math.max(...pauses)} ms`);
       await allEnded();
-      await eachOnce(accepted);
+      assert.deepEqual(await eachOnce(accepted), []);
     }));
 
   test(
@@ -113,33 +113,19 @@ describe('SLURM on unconfigured machines', () => {
     {
       skip: depth('a crash while the queue is put right', 3),
     },
-    (t) =>
-      told(t, cluster, async () => {
-        const first = await holderOf(nodes(), ROLE);
-        const others = nodes().filter((machine) => machine !== first);
-        await clock.pause(SAVED_MS);
-        const { accepted } = await submit(first, {
-          ...{ prefix: 'twice', count: 30, seconds: 1, options: [`--nodelist=${first.name}`] },
-        });
-        await CRASH.strike(first, nodes());
-        // It submits one after the other, and notes each.
-        const noted = `until grep --quiet '"name":"twice' ${STATE}/lost.json; do sleep 0.05; done 2>/dev/null`;
-        const second = await Promise.any(
-          others.map(async (machine) => {
-            await machine.must(['sh', '-c', noted], { timeoutMs: LIMIT_MS });
-            return machine;
-          }),
-        );
-        await POWER.strike(second, nodes());
-        await eventually('the queue answers', () => queueOn(first), SOON);
-        await POWER.mend(second);
-        await allEnded();
-        const shown = await first.must(['node-agent', 'slurm', 'lost', '--json']);
-        t.diagnostic(
-          `${shown.match(/"name":\s*"twice/g)?.length} of ${accepted.length} jobs were submitted again`,
-        );
-        assert.deepEqual(await eachOnce(accepted), []);
-      }),
+    (t) => told(t, cluster, () => assertSecondCrashLosesNothing(nodes())),
+  );
+
+  test(
+    'a job that is cancelled while the queue lacks it does not come back',
+    { skip: depth('a cancel during a recovery', 1) },
+    (t) => told(t, cluster, () => assertCancelHolds(nodes())),
+  );
+
+  test(
+    'a node whose agent is away during a recovery hands its jobs over when it returns',
+    { skip: depth('jobs that come after a recovery', 2) },
+    (t) => told(t, cluster, () => assertLateHandOver(nodes())),
   );
 
   test(
@@ -161,7 +147,7 @@ describe('SLURM on unconfigured machines', () => {
         await add('plain', `--nodelist=${slow.name}`, `--dependency=afterok:${accepted[0]?.job}`);
         await add('task', `--nodelist=${slow.name}`, '--array=3');
         await add('requeued', `--nodelist=${other.name}`, '--requeue');
-        await add('after', `--dependency=afterok:${accepted[1]?.job}`);
+        await add('after', `--dependency=afterok:${accepted[1]?.job}:${accepted[2]?.job}`);
         // slurmctld itself gives a launch up after 10 s.
         await clock.pause(6_000);
         await CRASH.strike(holder, nodes());
@@ -222,51 +208,14 @@ describe('SLURM on unconfigured machines', () => {
   test('after a crash jobs are submitted again as their users, never as root', (t) =>
     told(t, cluster, async () => assertSubmittedAsUsers(await holderOf(nodes(), ROLE), nodes())));
 
-  test(`no job is lost when the controller or its machine crashes, in ${ROUNDS} rounds`, (t) =>
+  test(`each accepted job runs once when the controller or its machine fails, in ${ROUNDS} rounds`, (t) =>
     told(t, cluster, async () => {
       const random = chance(t);
-      for (let round = 1; round <= ROUNDS; round += 1) {
-        const { what, strike, mend } = [POWER, CRASH][round - 1] ?? random.pick(FAULTS);
-        const holder = await holderOf(nodes(), ROLE);
-        const from = nodes().find((machine) => machine !== holder);
-        assert.ok(from);
-        const away = [`--exclude=${holder.name}`];
-        const { accepted: long } = await submit(from, {
-          prefix: `r${round}long`,
-          count: 2,
-          seconds: 30,
-          options: away,
-        });
-        await clock.pause(SAVED_MS);
-        const whole = [...away, '--cpus-per-task=2'];
-        const { accepted: waiting } = await submit(from, {
-          prefix: `r${round}wait`,
-          count: 10,
-          seconds: 1,
-          options: whole,
-        });
-        const last = submit(from, {
-          ...{ prefix: `r${round}late`, count: 80, seconds: 1, pauseSeconds: 0.03, options: away },
-        });
-        await clock.pause(500 + random.below(3_000));
-        const cutMs = clock.wallClock().getTime();
-        await strike(holder, nodes());
-        await eventually('the queue answers', () => queueOn(from), SOON);
-        const silentMs = clock.wallClock().getTime() - cutMs;
-        await mend(holder);
-        const { accepted: late } = await last;
-        await allEnded();
-        const lost = await eachOnce([...long, ...waiting, ...late], long);
-        const isOfFormer = ({ job }: Accepted) => Number(job) < Number(long[0]?.job) + NUMBERS_OF_ONE;
-        const newest = Math.max(cutMs, ...late.filter(isOfFormer).map(({ atMs }) => atMs));
-        const others = lost.filter((it) => !isOfFormer(it) || newest - it.atMs > YOUNG_MS);
-        assert.deepEqual(others, [], 'accepted jobs are gone');
-        const oldestMs = Math.max(0, ...lost.map(({ atMs }) => newest - atMs));
-        t.diagnostic(
-          `round ${round}: ${holder.name} ${what}, squeue answers after ${(silentMs / 1000).toFixed(1)} s; ` +
-            `${late.length} submitted at that moment, ${lost.length} lost, at most ${oldestMs} ms old`,
-        );
-      }
+      const rounds = Array.from({ length: ROUNDS }, (_, at) => ({
+        fault: at === 0 ? POWER_UNCOPIED : random.pick([POWER_UNCOPIED, ...FAULTS]),
+        afterMs: 200 + random.below(1_800),
+      }));
+      await runRounds(nodes(), rounds, (line) => t.diagnostic(line));
     }));
 
   async function allEnded(): Promise<void> {

@@ -13,6 +13,7 @@ export interface Found {
   /** Permission bits. */
   readonly mode: number;
   readonly uid: number;
+  readonly gid: number;
 }
 
 /** What a folder holds, without following links. */
@@ -20,6 +21,7 @@ export interface Entry {
   readonly name: string;
   readonly kind: 'file' | 'folder' | 'other';
   readonly size: number;
+  readonly uid: number;
   /** Changes whenever the entry was written or replaced. */
   readonly mark: string;
 }
@@ -64,11 +66,28 @@ async function readOpened(file: string, limit: number, noFollow: number): Promis
         message: `${file} is larger than ${limit} bytes`,
       });
     }
-    return { bytes: buffer.subarray(0, length), mode: status.mode & 0o7777, uid: status.uid };
+    return {
+      bytes: buffer.subarray(0, length),
+      mode: status.mode & 0o7777,
+      uid: status.uid,
+      gid: status.gid,
+    };
   } catch (cause) {
     throw storageError('file.unreadable', `cannot read ${file}`, cause);
   } finally {
     await handle.close();
+  }
+}
+
+/** The first bytes of a file of any size, or undefined when there is none. @throws AgentError `file.unreadable` */
+export async function readStart(file: string, length: number): Promise<Buffer | undefined> {
+  try {
+    await using handle = await fs.open(file, 'r');
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, 0);
+    return buffer.subarray(0, bytesRead);
+  } catch (cause) {
+    if (errnoOf(cause) === 'ENOENT') return undefined;
+    throw storageError('file.unreadable', `cannot read ${file}`, cause);
   }
 }
 
@@ -93,6 +112,7 @@ export async function look(file: string): Promise<Entry | undefined> {
       name: path.basename(file),
       kind: status.isFile() ? 'file' : status.isDirectory() ? 'folder' : 'other',
       size: status.size,
+      uid: status.uid,
       mark: markFrom(status),
     };
   } catch (cause) {

@@ -255,4 +255,6 @@ export interface RoleContext {
   restart(meanwhile: () => Promise<void>): Promise<void>;
   /** Of `Role.state`; `first` for a role without one. */
   readonly restored: Restored;
+  /** The age of the oldest change of that state which is not committed yet; 0 without one. */
+  lagMs(): number;
 }

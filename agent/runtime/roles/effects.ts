@@ -59,6 +59,7 @@ export function createEffects({ role, address, units, addresses, ...deps }: Effe
     keep,
     report: (report) => tell({ ...withLag(report, deps.keeper?.state()), fence: lease.fence }),
     restored,
+    lagMs: () => (keeper?.state()?.lagSeconds ?? 0) * 1_000,
     restart: programs.restart,
     signal: units.signal,
   });

@@ -21,6 +21,8 @@ interface ConfigInputs {
   readonly extra: readonly string[];
   /** Partitions take jobs, and start none. */
   readonly closed: boolean;
+  /** The scheduler does not run: even in a closed partition it gives numbers to tasks with `aftercorr`. */
+  readonly isFrozen?: boolean | undefined;
   /** Of a job that asks for none, in MiB for each processor; a little until it is known. */
   readonly memory?: number | undefined;
   /** See {@link JOB_LOGINS}. */
@@ -65,6 +67,9 @@ const LOCKED_MEMORY = 'PropagateResourceLimitsExcept=MEMLOCK';
 function hasOwnLimits(extra: readonly string[]): boolean {
   return extra.some((line) => /\bPropagateResourceLimits(Except)?\s*=/i.test(line));
 }
+
+/** Has slurmstepd log the exit codes of jobs, which has no other log than syslog; see recovery/runs.ts. */
+const EXIT_CODES = 'SlurmdSyslogDebug=verbose';
 
 /** Of one user, who leaves as many places in the queue for the others. */
 export const USER_JOBS = 10_000;
@@ -137,7 +142,11 @@ export function renderSlurmConf(it: ConfigInputs): string {
     ...(it.isPrivate ? [PRIVATE_DATA] : []),
     ...(hasScratch(it.extra) ? SCRATCH_LINES : []),
     ...(hasOwnLimits(it.extra) ? [] : [LOCKED_MEMORY]),
+    ...(it.extra.some((line) => /\bSlurmdSyslogDebug\s*=/i.test(line)) ? [] : [EXIT_CODES]),
+    // Also those of the operator's lines.
+    ...(it.closed ? ['PartitionName=DEFAULT State=DOWN'] : []),
     ...it.extra,
+    ...(it.isFrozen ? ['SchedulerParameters=defer,sched_interval=-1,bf_interval=-1'] : []),
     `PartitionName=all Nodes=ALL Default=YES State=${state}`,
     ...Object.entries(it.partitions).flatMap(([name, label]) => [
       `NodeSet=${name} Feature=${label}`,

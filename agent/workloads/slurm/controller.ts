@@ -11,16 +11,11 @@ import { createHomesPause } from './homes-pause.ts';
 import { createKeyPause } from './key-pause.ts';
 import { CONTROLLER, CONTROLLER_ADDRESS } from './node.ts';
 import { configFile, STATE, slurm, stateFolder } from './programs.ts';
+import { createHandOver } from './receipts/hand-over.ts';
+import { beginWith } from './recovery/beginning.ts';
 import { createStrays } from './recovery/orphan-jobs.ts';
 import { recover } from './recovery/recover.ts';
-import {
-  type Crash,
-  hadJobs,
-  isLeftToRecover,
-  keepEndedShort,
-  lastJobIn,
-  putScriptsAside,
-} from './recovery/scripts.ts';
+import { type Crash, forgetCrash, hadJobs, keepEndedShort } from './recovery/scripts.ts';
 import { listLeft, type Unasked } from './recovery/uncommitted-jobs.ts';
 import { createSubmitUnlaunched } from './recovery/unlaunched.ts';
 import { requeueUnsent } from './recovery/unsent.ts';
@@ -28,8 +23,8 @@ import { createConfiguration } from './settings/configuration.ts';
 import { memoryPerProcessor, NODES_FORMAT, nodesIn, summaryOf } from './summary.ts';
 
 export const CONTROLLER_PROGRAM = '/usr/sbin/slurmctld';
-/** More than the numbers that can be given between two looks, and array tasks take theirs when they start. */
-const NUMBERS_AHEAD = 10_000;
+/** slurmctld saves a change within five seconds. */
+const SAVED_MS = 7_000;
 const MUNGE_SOCKET = '/run/munge/munge.socket.2';
 const MUNGE_MS = 30_000;
 const START_MS = 60_000;
@@ -46,12 +41,14 @@ const REST = 10;
  * next holder closes the partitions until the nodes are known again, and corrects what the saved state lacks; see
  * `recovery/`.
  */
-export function createSlurmController(): Role {
+export function createSlurmController(handOver = createHandOver()): Role {
   /** SLURM's own count, as last seen: what a crash takes with it is above. */
   let nextJob = 0;
   let strays = createStrays();
   /** After a crash, until the queue is right: the state that it began with. */
   let crash: Crash | undefined;
+  /** When that was, until slurmctld has saved the corrections. */
+  let recoveredMs: number | undefined;
   let unasked: Unasked | undefined;
   /** Default memory of a job, as last configured in this slurmctld. */
   let share: number | undefined;
@@ -93,6 +90,14 @@ export function createSlurmController(): Role {
     await submitUnlaunched(context, signal);
     await configuration.follow(context);
     await look(context, signal);
+    await handOver.takeLate(context, signal);
+    if (
+      recoveredMs !== undefined &&
+      Math.min(clock.monotonicMs() - recoveredMs, strays.quietMs()) > SAVED_MS
+    ) {
+      await forgetCrash(stateFolder(context));
+      recoveredMs = undefined;
+    }
     unasked &&= await listLeft(context, stateFolder(context), unasked);
     await keepEndedShort(stateFolder(context), () => context.signal(`role-${CONTROLLER}`, 'SIGUSR2'));
   };
@@ -114,19 +119,9 @@ export function createSlurmController(): Role {
     isUsed: (paths) => hadJobs(stateFolder({ paths })),
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
-      [share, unasked, steps] = [undefined, undefined, createClockSteps()];
+      [share, unasked, recoveredMs, steps] = [undefined, undefined, undefined, createClockSteps()];
       [strays, submitUnlaunched] = [createStrays(), createSubmitUnlaunched()];
-      // A recovery that was interrupted is not over, even if its holder then stopped in order.
-      const crashed = context.restored.kind === 'crash' || (await isLeftToRecover(stateFolder(context)));
-      const { facts, reason, takenAt = '' } = context.restored;
-      const last = Math.max(Number(facts.nextJob ?? 1) - 1, await lastJobIn(stateFolder(context)));
-      nextJob = last + (crashed ? NUMBERS_AHEAD : 1);
-      const restored = { takenAt, lastJob: reason === undefined ? last : undefined };
-      crash = crashed ? await putScriptsAside(stateFolder(context), restored) : undefined;
-      await configuration.write(context, {
-        closed: homes.begin(context) || crashed,
-        firstJob: crashed ? nextJob : undefined,
-      });
+      ({ nextJob, crash } = await beginWith(context, configuration, homes.begin(context)));
       await speakAsThisNode(context, signal);
     },
     units: ({ fence, paths }) => [
@@ -140,10 +135,12 @@ export function createSlurmController(): Role {
       pause.begin(signal);
       await untilListening(context, signal);
       if (crash !== undefined) {
-        unasked = await recover({ context, crash, strays, submitUnlaunched }, signal);
+        const recovery = { context, crash, firstJob: nextJob, configuration, strays, submitUnlaunched };
+        unasked = await recover(recovery, signal);
         await configuration.write(context, { closed: homes.isClosed(), firstJob: nextJob });
-        crash = undefined;
+        [crash, recoveredMs] = [undefined, clock.monotonicMs()];
       }
+      handOver.begin(context, signal);
       while (!signal.aborted) {
         const beganMs = clock.monotonicMs();
         await homes.follow(context, nextJob, signal);

@@ -15,6 +15,10 @@ if [ "${SLURM_SCRIPT_CONTEXT:-}" = epilog_slurmd ]; then
   exit 0
 fi
 
+# Which task this number is: the next controller may know only the array, and would run the task again.
+[ -z "${SLURM_ARRAY_TASK_ID:-}" ] || [ "${SLURM_PROCID:-0}" != 0 ] ||
+  logger --tag clusteros-task "$SLURM_JOB_ID ${SLURM_ARRAY_JOB_ID:-}_$SLURM_ARRAY_TASK_ID" 2>/dev/null
+
 # A folder that the user chose stays. That of the job which submitted this one goes with that job.
 case ${TMPDIR:-/tmp} in /tmp | "$scratch"/*) ;; *) exit 0 ;; esac
 case ${TMPDIR:-} in "$own"/*) [ ! -d "$TMPDIR" ] || exit 0 ;; esac

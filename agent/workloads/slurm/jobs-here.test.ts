@@ -36,7 +36,7 @@ test('a job that ends while a node looks at its processes is reported as ended',
     },
   );
   await jobs.watch();
-  assert.deepEqual(await jobs.answer(), { running: [], ended: [['17', 0]] });
+  assert.deepEqual(await jobs.answer(), { running: [], ended: [['17', 1]] });
 });
 
 test('a job that came and went before its node looked is reported as ended', async (t) => {
@@ -44,7 +44,7 @@ test('a job that came and went before its node looked is reported as ended', asy
   mkdirSync(path.join(folder, 'job00018'));
   rmdirSync(path.join(folder, 'job00018'));
   await eventually('a job has ended', async () => (await jobs.answer()).ended.length > 0, SOON);
-  assert.deepEqual((await jobs.answer()).ended, [['18', 0]]);
+  assert.deepEqual((await jobs.answer()).ended, [['18', 1]]);
 });
 
 // slurmd 24.11 sets the mode of its folder at each start, and SIGHUP makes it start again.
@@ -62,7 +62,7 @@ test('a short job right after a restart of slurmd is reported as ended', async (
 test('a job is unseen only if the node has watched since its launch, and has forgotten no later end', async (t) => {
   const folder = makeSandbox(t).paths.run;
   let nowMs = 0;
-  const jobs = createJobsHere(folder, () => nowMs);
+  const jobs = createJobsHere(folder, () => nowMs, undefined, journalWith([], 0));
   const unseen = (agoMs: number) => jobs.unseen(['30', '31', '32'].map((job) => [job, agoMs]));
   await jobs.watch();
   nowMs = 10_000;
@@ -76,6 +76,21 @@ test('a job is unseen only if the node has watched since its launch, and has for
   nowMs = 200_000;
   assert.deepEqual(await unseen(185_000), []);
 });
+
+test('after a restart of its agent a node knows the launches from its journal', async (t) => {
+  const folder = makeSandbox(t).paths.run;
+  const jobs = createJobsHere(folder, () => 0, undefined, journalWith(['30'], 60_000));
+  const asked = [
+    ['30', 5_000],
+    ['31', 5_000],
+    ['32', 70_000],
+  ];
+  assert.deepEqual(await jobs.unseen(asked), ['31']);
+});
+
+function journalWith(jobs: readonly string[], wholeMs: number) {
+  return { launchesHere: async () => ({ jobs, wholeMs }), runsHere: async () => [] };
+}
 
 /** What a node answers a minute after it first saw a job. @param names of the files in the job's folder */
 async function oldJob(t: TestContext, name: string, names: readonly string[] = []) {

@@ -5,6 +5,7 @@ import { findMember } from '../../cluster/registry/find-node.ts';
 import { defineOperation, nodeRequest } from '../../runtime/contract/operation.ts';
 import type { Service, ServiceContext, ServiceHooks } from '../../runtime/contract/service.ts';
 import { jobFilter, jobId, jobList, type Queue, queueSchema } from './queue/documents.ts';
+import { createOffers } from './receipts/offers.ts';
 import { type LostJob, lostJob } from './recovery/record.ts';
 import { type AskController, createControllerClient } from './requests/client.ts';
 import { type Answer, reasonSchema, runningJob } from './requests/messages.ts';
@@ -108,6 +109,7 @@ export const slurmService: Service<Slurm> = {
     const controller = createControllerClient(context);
     return {
       controller,
+      controllers: [createOffers(context.ask)],
       async retireNode(node) {
         // Without SLURM, or without its controller, there is nothing to do: SLURM notices the missing node later.
         await controller({ act: 'retire', node }).catch((error) =>

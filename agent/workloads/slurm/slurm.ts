@@ -4,10 +4,16 @@ import { createSlurmController } from './controller.ts';
 import { munge } from './munge/workload.ts';
 import { createSlurmNode } from './node.ts';
 import { slurmService } from './operations.ts';
+import { receiptAnswers } from './receipts/answers.ts';
+import { createHandOver } from './receipts/hand-over.ts';
+import { OFFER } from './receipts/messages.ts';
+
+const handOver = createHandOver();
+const node = createSlurmNode();
 
 export const SLURM_WORKLOADS: readonly Workload[] = [
   munge,
-  { ...createSlurmController(), service: slurmService },
+  { ...createSlurmController(handOver), service: slurmService },
   slurmAccounting,
-  createSlurmNode(),
+  { ...node, answers: { ...node.answers, ...receiptAnswers(), [OFFER]: handOver.offered } },
 ];

@@ -7,9 +7,15 @@ const VARIABLE = 'CLUSTEROS_SUBMISSION';
 /** Starts the value of that variable on its way to the plugin; the folder of the first submission follows. */
 const FROM = 'from=';
 
+/** Has the token of an agent's order while sbatch runs. By its prefix it also passes `--export=NONE`. */
+export const AGAIN = 'SLURM_CLUSTEROS_AGAIN';
+/** Beside the plugin; see recovery/gate.ts. */
+export const GATE = 'gate';
+
 /** Fields of job_submit/lua (https://slurm.schedmd.com/job_submit_plugins.html) and the option of sbatch(1) for each. */
 const OPTIONS: Readonly<Record<string, (value: string) => readonly string[]>> = {
   account: (value) => [`--account=${value}`],
+  array_inx: (value) => [`--array=${value}`],
   begin_time: (value) => (Number(value) > 0 ? [`--begin=${timeOf(value)}`] : []),
   comment: (value) => [`--comment=${value}`],
   cpus_per_task: (value) => [`--cpus-per-task=${value}`],
@@ -58,7 +64,6 @@ const MAIL_TYPES = [
 const IDS = ['user_id', 'group_id'] as const;
 /** Two fields that make one option. */
 const NODES = ['min_nodes', 'max_nodes'] as const;
-const ARRAY = 'array_inx';
 /** Set for a heterogeneous job, whose parts are described separately. */
 const PART = 'het_job_offset';
 /** NICE_OFFSET of slurm.h. */
@@ -67,9 +72,13 @@ const NICE_OFFSET = 0x8000_0000;
 /**
  * The plugin that slurmctld asks about each job. A value that nobody set is NO_VAL (slurm.h), which is
  * 16 or 32 bits of ones less one. Arguments of the script come in order, as `argument`. It follows user-limits.lua.in.
+ *
+ * @param folder in which it lies
  */
-export const JOB_SUBMIT_PLUGIN = `-- Written by node-agent: keeps in each batch job what it was submitted with.
-local FIELDS = { ${[...Object.keys(OPTIONS), ...NODES, ARRAY, PART].map((name) => `"${name}"`).join(', ')} }
+export const jobSubmitPlugin = (
+  folder: string,
+) => `-- Written by node-agent: keeps in each batch job what it was submitted with.
+local FIELDS = { ${[...Object.keys(OPTIONS), ...NODES, PART].map((name) => `"${name}"`).join(', ')} }
 local UNSET = { ["65534"] = true, ["4294967294"] = true, ["18446744073709551614"] = true, ["1.844674407371e+19"] = true }
 
 local function encode(value)
@@ -90,11 +99,28 @@ local function plain(desc)
   return true
 end
 
+local function gate_token()
+  local file = io.open("${folder}/${GATE}")
+  local token = file and file:read("*a")
+  if file then file:close() end
+  return token
+end
+
 function slurm_job_submit(desc, parts, uid)
   if not plain(desc) then return slurm.ERROR end
-  local refusal = over_limit(desc)
+  -- Only the first part of a heterogeneous job has the script.
+  local is_part = desc.${PART} ~= nil and not UNSET[tostring(desc.${PART})]
+  local again = (desc.script ~= nil or is_part) and desc.environment["${AGAIN}"]
+  local token = gate_token()
+  if token ~= nil and (token == "" or again ~= token) then
+    slurm.log_user("the controller has moved, and is restoring the queue")
+    return EAGAIN
+  end
+  -- A job that a recovery puts back was within the limits.
+  local refusal = token == nil and over_limit(desc)
   if refusal then return refusal end
-  if desc.script == nil or desc.environment == nil then return slurm.SUCCESS end
+  if desc.script == nil and not is_part then return slurm.SUCCESS end
+  if again then desc.environment["${AGAIN}"] = "" end
   local from = (desc.environment["${VARIABLE}"] or ""):match("^${FROM}(.+)")
   if from ~= nil then desc.environment["SLURM_SUBMIT_DIR"] = from end
   local said = { ${IDS.map((name) => `"${name}=" .. encode(desc.${name})`).join(', ')} }
@@ -119,40 +145,49 @@ end
 return slurm.SUCCESS
 `;
 
-interface Submission {
-  /** Options of sbatch. */
-  readonly options: readonly string[];
+/** All that it takes to run sbatch again. */
+export interface Submission {
+  readonly owner: { readonly user: number; readonly group: number };
+  readonly name: string;
+  /** Options of sbatch; a heterogeneous job has some for each part. */
+  readonly parts: readonly (readonly string[])[];
+  /** Undefined where `--wrap` is among the options. */
+  readonly script: Uint8Array | undefined;
   /** Of the script. */
   readonly args: readonly string[];
-  /** Undefined when the record lacks one of the two ids. */
-  readonly owner: { readonly user: number; readonly group: number } | undefined;
-  readonly name: string;
-  /** What is known is the first of several parts. */
-  readonly isPart: boolean;
-  /** Tasks, for an array. */
+  /** Values that the options or the script set, and that change with the job's number. */
   readonly array: string | undefined;
+  readonly comment: string | undefined;
+  readonly dependency: string | undefined;
+  /** Its user has chosen when it starts at the earliest. */
+  readonly hasBegin: boolean;
   /** Octal, for the files that it makes. */
   readonly umask: string;
   /** What its processes get, without our own variable. */
   readonly environment: readonly string[];
 }
 
+/** What the plugin has kept of a job, or of one part of a heterogeneous one. */
+export interface Part extends Omit<Submission, 'owner' | 'parts' | 'script'> {
+  readonly options: readonly string[];
+  /** Undefined when the record lacks one of the two ids. */
+  readonly owner: Submission['owner'] | undefined;
+  /** Which part it is, from 0; undefined for any other job. */
+  readonly offset: number | undefined;
+}
+
 /**
- * A submission from the file `environment` of a job: a count of 32 bits, then strings that end with a zero.
+ * From the file `environment` of a job: a count of 32 bits, then strings that end with a zero.
  *
- * @param numbers of jobs that were submitted again, old to new: dependencies follow them
  * @returns undefined when it was submitted without our plugin
  */
-export function submissionIn(file: Buffer, numbers: ReadonlyMap<string, string>): Submission | undefined {
+export function partIn(file: Buffer): Part | undefined {
   const environment = file.subarray(4).toString('utf8').split('\0').filter(Boolean);
   const own = environment.find((line) => line.startsWith(`${VARIABLE}=`));
   if (own === undefined) return undefined;
   const said = new URLSearchParams(own.slice(VARIABLE.length + 1).replaceAll('+', '%2B'));
   const [least, most] = NODES.map((name) => said.get(name));
-  const options = [...said].flatMap(([name, value]) => {
-    const renewed = name === 'dependency' ? renumbered(value, numbers) : value;
-    return OPTIONS[name]?.(renewed) ?? [];
-  });
+  const options = [...said].flatMap(([name, value]) => OPTIONS[name]?.(value) ?? []);
   if (least) options.push(`--nodes=${least}${most ? `-${most}` : ''}`);
   const [user, group] = IDS.map((name) => /^\d{1,10}$/.exec(said.get(name) ?? '')?.[0]);
   return {
@@ -161,8 +196,11 @@ export function submissionIn(file: Buffer, numbers: ReadonlyMap<string, string>)
     owner:
       user === undefined || group === undefined ? undefined : { user: Number(user), group: Number(group) },
     name: said.get('name') ?? '',
-    isPart: said.has(PART),
-    array: said.get(ARRAY) ?? undefined,
+    offset: said.has(PART) ? Number(said.get(PART)) : undefined,
+    array: said.get('array_inx') ?? undefined,
+    comment: said.get('comment') ?? undefined,
+    dependency: said.get('dependency') ?? undefined,
+    hasBegin: Number(said.get('begin_time')) > 0,
     umask: /^SLURM_UMASK=(0?[0-7]{3})$/m.exec(environment.join('\n'))?.[1] ?? '022',
     environment: environment.filter((line) => line !== own),
   };
@@ -172,18 +210,17 @@ export function submissionIn(file: Buffer, numbers: ReadonlyMap<string, string>)
  * The environment of the sbatch that submits a job again, which passes it on to the job. sbatch sets SLURM_SUBMIT_DIR to
  * its own folder; the plugin puts the first one back.
  *
- * @param controller its address, for a node where no slurmd has fetched the configuration
+ * @param order has the controller's address, for a node where no slurmd has fetched the configuration
  */
-export function environmentAgain({ environment }: Submission, controller: string): readonly string[] {
+export function environmentAgain(
+  { environment }: Pick<Submission, 'environment'>,
+  { controller, token }: { readonly controller: string; readonly token: string },
+): readonly string[] {
   const from = environment.find((line) => line.startsWith('SLURM_SUBMIT_DIR='))?.replace(/^\w+=/, '') ?? '';
   // The first names a file of another node, the last has sbatch wait for the end of the job.
   const kept = environment.filter((line) => !/^(?:SLURM_CONF|SLURM_CONF_SERVER|SBATCH_WAIT)=/.test(line));
-  return [...kept, `SLURM_CONF_SERVER=${controller}`, `${VARIABLE}=${FROM}${from}`];
-}
-
-/** `afterok:17:18_3?afterany:20` with other numbers. */
-function renumbered(dependency: string, numbers: ReadonlyMap<string, string>): string {
-  return dependency.replace(/(?<=:)\d+/g, (number) => numbers.get(number) ?? number);
+  // Of two with one name, the later counts.
+  return [...kept, `SLURM_CONF_SERVER=${controller}`, `${VARIABLE}=${FROM}${from}`, `${AGAIN}=${token}`];
 }
 
 /** `gres/gpu:4`, the only one that SLURM counts by. */

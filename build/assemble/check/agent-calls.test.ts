@@ -14,7 +14,7 @@ const OPTIONS_OF: Readonly<Record<string, string>> = { 'agent/workloads/slurm/su
 /** Options of other programs, in the files that call SLURM. */
 const OF_OTHERS = Object.values({
   cp: ['force', 'link', 'recursive'],
-  journalctl: ['lines', 'no-pager', 'since', 'unit'],
+  journalctl: ['boot', 'grep', 'lines', 'no-pager', 'output-fields', 'since', 'unit', 'until'],
   mariadb: ['execute', 'no-defaults'],
   munged: ['foreground', 'key-file', 'num-threads', 'origin', 'seed-file'],
   'node-agent': ['reason'],

@@ -20,7 +20,7 @@ export const SLURM_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   sinfo: words('Format Node format noheader partition'),
   slurmctld: words('systemd'),
   slurmd: words('conf conf-server'),
-  squeue: words('Format all format name nodelist noheader sort states user'),
+  squeue: words('Format all array format jobs name nodelist noheader sort states user'),
 };
 
 /** sbatch shares its options with srun and salloc, in this library. */

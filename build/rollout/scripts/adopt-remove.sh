@@ -32,6 +32,7 @@ if systemctl --quiet is-active node-agent.service; then
   done
   systemctl disable --now node-agent.service 9>&-
 fi
+systemctl stop run-clusteros-receipts.mount 2>/dev/null 9>&- || :
 rm -rf $state /run/clusteros
 kept=$(cat /var/lib/clusteros-node/aside 2>/dev/null || :)
 unneeded() {

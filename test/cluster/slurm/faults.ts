@@ -1,4 +1,5 @@
 /** What happens to the machine that has the controller, and what its owner does about it. */
+import { clock } from '../../../build/host.ts';
 import type { DockerMachine } from '../docker/machine.ts';
 import { holderOf } from '../leadership.ts';
 
@@ -16,6 +17,22 @@ export const POWER: Fault = {
   what: 'lost its power',
   strike: (machine) => machine.powerCut(),
   mend: (machine) => machine.powerOn(),
+};
+
+/** Suspends its agent. slurmctld goes on until the lease ends. */
+export function stopCopying(machine: DockerMachine): Promise<string> {
+  return machine.must(['systemctl', 'kill', '--kill-whom=main', '--signal=STOP', 'node-agent']);
+}
+
+/** No copy of the state has the jobs of the last second: only the node that submitted them does. */
+export const POWER_UNCOPIED: Fault = {
+  what: 'stopped copying its state, and lost its power',
+  async strike(machine) {
+    await stopCopying(machine);
+    await clock.pause(1_000);
+    await machine.powerCut();
+  },
+  mend: POWER.mend,
 };
 
 export const CRASH: Fault = {
@@ -38,6 +55,7 @@ export function signalSlurmd(machine: DockerMachine, signal: 'STOP' | 'CONT' | '
 
 export const FAULTS: readonly Fault[] = [
   POWER,
+  POWER_UNCOPIED,
   CRASH,
   {
     what: 'had its agent killed',

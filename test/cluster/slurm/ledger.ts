@@ -10,12 +10,12 @@ const FOLDER = '/var/tmp/ledger';
 /** Every job of the ledger: `job.sh TAG SECONDS`. */
 const JOB = `#!/bin/sh
 mkdir -p ${FOLDER}
-echo "begin $SLURM_JOB_ID" >>${FOLDER}/$1
+echo "begin $SLURM_JOB_ID $(date +%s%3N)" >>${FOLDER}/$1
 sleep "$2"
-echo "end $SLURM_JOB_ID" >>${FOLDER}/$1
+echo "end $SLURM_JOB_ID $(date +%s%3N)" >>${FOLDER}/$1
 `;
 const SCRIPT = '/home/alice/job.sh';
-const USER = [
+export const USER = [
   'setpriv',
   '--reuid=20001',
   '--regid=20001',
@@ -40,6 +40,8 @@ interface Submitted {
 interface Seen {
   readonly begins: readonly string[];
   readonly ends: readonly string[];
+  /** Of all of them, in ms since the epoch. */
+  readonly timesMs: readonly number[];
 }
 
 /** One user with one number on every node, as long as there are no accounts of the cluster. */
@@ -105,11 +107,14 @@ done`;
 
 /** What all nodes that are on have seen of each job, by tag. */
 export async function readLedger(machines: readonly Machine[]): Promise<ReadonlyMap<string, Seen>> {
-  const found = new Map<string, { begins: string[]; ends: string[] }>();
+  const found = new Map<string, { begins: string[]; ends: string[]; timesMs: number[] }>();
   for (const machine of machines.filter(({ on }) => on)) {
     const text = await machine.must(['sh', '-c', `grep -H . ${FOLDER}/* 2>/dev/null || true`]);
-    for (const [, tag = '', what, job = ''] of text.matchAll(/^\S*\/([^/:]+):(begin|end) (\d+)$/gm)) {
-      const seen = found.get(tag) ?? { begins: [], ends: [] };
+    for (const [, tag = '', what, job = '', atMs] of text.matchAll(
+      /^\S*\/([^/:]+):(begin|end) (\d+) (\d+)$/gm,
+    )) {
+      const seen = found.get(tag) ?? { begins: [], ends: [], timesMs: [] };
+      seen.timesMs.push(Number(atMs));
       found.set(tag, seen);
       (what === 'begin' ? seen.begins : seen.ends).push(job);
     }
@@ -118,14 +123,14 @@ export async function readLedger(machines: readonly Machine[]): Promise<Readonly
 }
 
 /** Five minutes are what a slow disk and two busy processors may take. */
-const ENDED = { deadlineMs: 300_000, everyMs: 1_000 };
+const ENDED = { deadlineMs: 300_000, everyMs: 500 };
 
-/** Wait until the queue is empty. @param member where `squeue` runs */
-export async function drained(member: Machine): Promise<void> {
+/** Wait until the queue is empty. @param member where `squeue` runs @param except lines of jobs that stay */
+export async function drained(member: Machine, except?: RegExp): Promise<void> {
   const isEmpty = async () => {
     // After a crash the queue can be empty before its jobs are submitted again. The partitions open after that.
     assert.match(await member.must(['sinfo', '--noheader', '--partition=all', '--format=%a']), /^up/);
-    assert.deepEqual((await queueOn(member)).slice(0, 5), []);
+    assert.deepEqual((await queueOn(member)).filter((line) => !except?.test(line)).slice(0, 5), []);
   };
   await eventuallyHolds('all jobs have ended', isEmpty, ENDED);
 }

@@ -7,6 +7,8 @@ export interface Ended {
   readonly task?: { readonly array: string; readonly index: number } | undefined;
   /** `COMPLETED`, `FAILED`, ... */
   readonly state: string;
+  /** As a shell has it. */
+  readonly exit?: number | undefined;
   /** Seconds since the epoch, by the controller's clock. */
   readonly endedAt: number;
 }
@@ -18,6 +20,7 @@ export interface Ended {
 const HEAD = /^JobId=(\d+).*? JobState=(\S+).*? EndTime=(\S+)/s;
 const TAIL =
   / ArrayJobId=(\d+) ArrayTaskId=(\d+)(?: HetJobId=\d+ HetJobOffset=\d+)? DerivedExitCode=\S+ ExitCode=\S+ ?$/;
+const EXIT = / ExitCode=(\d+):(\d+) ?$/;
 
 /** A job that goes back to the queue has a line too: `PENDING`, or `NODE_FAIL`, after which SLURM itself decides. Pure. */
 export function isFinal({ state }: Ended): boolean {
@@ -33,6 +36,8 @@ export function endedIn(log: string): readonly Ended[] {
     const [, array, task] = TAIL.exec(line) ?? [];
     const of = array === undefined || task === undefined ? undefined : { array, index: Number(task) };
     const name = of === undefined ? job : `${of.array}_${of.index}`;
-    return [{ job, name, task: of, state, endedAt: Date.parse(`${end}Z`) / 1000 }];
+    const [, code = 0, signal = 0] = (EXIT.exec(line) ?? []).map(Number);
+    const exit = (signal > 0 ? 128 + signal : code) % 256;
+    return [{ job, name, task: of, state, exit, endedAt: Date.parse(`${end}Z`) / 1000 }];
   });
 }

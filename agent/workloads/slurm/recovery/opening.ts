@@ -25,7 +25,7 @@ export async function awaitReports(view: RoleContext['view'], ask: Ask, signal: 
 }
 
 /** Names of the nodes that this slurmctld has not heard of. Pure. */
-export function unreportedIn(shown: string): readonly string[] {
+function unreportedIn(shown: string): readonly string[] {
   return [...shown.matchAll(/^NodeName=(\S+) .* SlurmdStartTime=None /gm)].map(([, name = '']) => name);
 }
 

@@ -3,28 +3,31 @@ import { clock } from '../../../base/host.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { type Said, saidBy } from '../journal.ts';
 import { askForJobs } from './nodes.ts';
+import { type End, endOfRun } from './plan.ts';
 
 /**
- * Batch jobs that run on a node although the queue has them as pending, or not at all: they began in the last seconds
+ * Batch jobs that run on a node although the queue has them as pending: they began in the last seconds
  * of the previous controller. SLURM would start them a second time, so the queue's entry is held until the node's job
  * has exited.
  */
 interface Stray {
   /** Its number. */
   readonly job: string;
-  /** It has exited normally. */
-  readonly done: () => Promise<void>;
+  /** Its script has exited. */
+  readonly done: (end: End) => Promise<void>;
   /** SLURM has met it on its node, and ended it: it is to run again. */
   readonly again: () => Promise<void>;
 }
 
 const HOUR_MS = 3_600_000;
 const SOON = 60;
-/** For a job's own report of its exit. */
-const REPORT_MS = 2_000;
+/** For a job's own report of its exit. And a node refuses a launch that is of the same second as the job's last end. */
+const REPORT_MS = 1_500;
 
 export interface Strays {
   add(stray: Stray): void;
+  /** For how long none has been left, in ms. */
+  quietMs(): number;
   /** For so long, deal with those that end. */
   follow(context: Pick<RoleContext, 'ask'>, ms: number, signal: AbortSignal): Promise<void>;
 }
@@ -32,7 +35,9 @@ export interface Strays {
 export function createStrays(): Strays {
   const left = new Map<string, Stray>();
   let looks = 0;
+  let busyMs = clock.monotonicMs();
   return {
+    quietMs: () => (left.size > 0 ? 0 : clock.monotonicMs() - busyMs),
     add: (stray) => void left.set(stray.job, stray),
     async follow(context, ms, signal) {
       for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
@@ -48,18 +53,25 @@ export function createStrays(): Strays {
 
   async function look(context: Pick<RoleContext, 'ask'>, signal: AbortSignal): Promise<void> {
     looks += 1;
-    const { running, ended } = await askForJobs(context, HOUR_MS);
-    // A node that does not answer says nothing of its jobs.
-    const over = [...left].filter(([job]) => !running.has(job) && ended.has(job));
+    const { running, ended, unreported, runs } = await askForJobs(context, { sinceMs: HOUR_MS });
+    // A node that does not answer says nothing of its jobs. One that still has the job would refuse its next launch.
+    const over = [...left].filter(([job]) => !running.has(job) && !unreported.has(job) && ended.has(job));
     if (over.length === 0) return;
     await clock.pause(REPORT_MS, signal);
     if (signal.aborted) return;
-    const said = await saidBy('role-slurm-controller', 60);
     for (const [job, stray] of over) {
-      await (endedBySlurm(job, said) ? stray.again() : stray.done());
+      const run = runs.get(job);
+      const end = run?.endedAt === undefined ? await endInControllerLog(job) : endOfRun(run);
+      await (end === undefined ? stray.again() : stray.done(end));
       left.delete(job);
     }
+    busyMs = clock.monotonicMs();
   }
+}
+
+/** For a node that tells no runs. */
+async function endInControllerLog(job: string): Promise<End | undefined> {
+  return endedBySlurm(job, await saidBy('role-slurm-controller', 60)) ? undefined : { state: 'ENDED' };
 }
 
 /**

@@ -1,115 +1,165 @@
+/** What has become of jobs since the restored queue was saved. Pure. */
+import type { Claim } from '../receipts/messages.ts';
 import { type Ended, isFinal } from './ended.ts';
-import type { OnNodes } from './nodes.ts';
-import type { LostJob } from './record.ts';
-import type { Script } from './scripts.ts';
+import type { OnNodes, SeenRun } from './nodes.ts';
 
-/** A job, or the tasks of an array that have not begun, as the restored controller has it. */
+/** A job, a task of an array, or a part of a heterogeneous job, as the restored controller has it. */
 export interface Queued {
-  /** As scancel takes it: `17`, `15_2`, `15_[3-9]`. */
+  /** As scontrol takes it: `17`, `15_2`, `18+1`. The first part has the plain number, which means all parts. */
   readonly name: string;
+  /** Its number. Tasks that have not begun share that of their array. */
+  readonly job: string;
   /** Of the array, where it is one. */
   readonly array: string;
   /** `PENDING`, `RUNNING`, ... */
   readonly state: string;
-  /** `afterok:17(unfulfilled),afterany:18(unfulfilled)`; empty without. */
-  readonly dependency: string;
+  readonly user: number;
+  /** A recovery holds it, since it ran on a node. */
+  readonly isStray: boolean;
 }
 
-/** `squeue --format` for {@link queuedIn}. */
-export const QUEUE_FORMAT = '%i|%F|%T|%E';
+/** The administrator's comment on such a job. */
+export const STRAY = 'runs since before the controller moved';
 
-/** Pure. */
+/** `squeue --array --Format` for {@link queuedIn}. */
+export const QUEUE_FORMAT = ['JobArrayID', 'JobID', 'ArrayJobID', 'State', 'UserID', 'admin_comment']
+  .map((field) => `${field}:|`)
+  .join();
+
 export function queuedIn(shown: string): readonly Queued[] {
   return shown.split('\n').flatMap((line) => {
-    const [name = '', array = '', state = '', dependency = ''] = line.split('|');
-    return name === '' ? [] : [{ name, array, state, dependency: dependency === '(null)' ? '' : dependency }];
+    const [name = '', job = '', array = '', state = '', user, comment] = line.split('|');
+    if (!/^\d+$/.test(job)) return [];
+    return [
+      { name: name.replace(/\+0$/, ''), job, array, state, user: Number(user), isStray: comment === STRAY },
+    ];
   });
 }
 
-/**
- * The jobs that an interrupted recovery has dealt with. Its record may have outlived the submission that it names: the next
- * holder has a copy in which some files are newer than others. Pure.
- *
- * @returns their old numbers
- */
-export function dealtWith(
-  records: readonly LostJob[],
-  queue: readonly Queued[],
-  scripts: readonly Script[],
-  log: readonly Ended[],
-  onNodes: OnNodes,
-): ReadonlySet<string> {
-  const traces = new Set([
-    ...queue.flatMap(({ name, array }) => [name, array]),
-    ...scripts.map(({ job }) => job),
-    ...log.flatMap(({ job, task }) => [job, task?.array ?? job]),
-    ...[...onNodes.running, ...onNodes.ended],
-  ]);
-  return new Set(records.filter(({ now }) => now === undefined || traces.has(now)).map(({ was }) => was));
+export interface End {
+  /** `COMPLETED`, `CANCELLED`, ...; `ENDED` when nobody knows how. */
+  readonly state: string;
+  /** Absent for a job that was cancelled, and when nobody knows. */
+  readonly exit?: number | undefined;
 }
 
 interface Repair {
   /** Have ended, though the queue has them: they must not run again. */
-  readonly ended: readonly Ended[];
-  /** Were accepted, though the queue does not have them. */
-  readonly lost: readonly LostScript[];
-  /** Run on a node, and must not be started a second time: those that the queue has, and those that it has not. */
-  readonly strays: { readonly held: readonly Queued[]; readonly lost: readonly LostScript[] };
+  readonly ended: readonly (readonly [Queued, End])[];
+  /** Are pending, but are on a node under this number: they must not be started a second time. */
+  readonly strays: readonly (readonly [Queued, string])[];
+  /** Were strays in an interrupted recovery, and are to run again. */
+  readonly released: readonly Queued[];
 }
 
-export interface LostScript extends Script {
-  /** Tasks of an array that need not run again. */
-  readonly endedTasks: ReadonlySet<number>;
-  /** SLURM had launched it, or this one task of it: it waits for nothing any more. */
-  readonly launched?: { readonly task: number | undefined };
-}
+const ACTIVE = ['PENDING', 'RUNNING', 'SUSPENDED'];
 
 /** The saved state is at most this old when it is copied, and copying takes a moment; see state_save.c of SLURM. */
 export const STATE_AGE_S = 15;
 
 /**
- * The errors of the restored queue. Its state is some seconds older than the scripts and the log of finished jobs,
- * which are copied to other nodes at once.
+ * The errors of the restored queue. Its state is some seconds older than the log of finished jobs, and only the nodes know
+ * what came after the last copy of that log.
  *
- * @param onNodes as they were when this controller started
  * @param takenAt seconds since the epoch: when the restored copy was made. What ended long before it is no news, and
  *   may have been queued again since by its user.
  */
 export function planRepair(
   queue: readonly Queued[],
-  scripts: readonly Script[],
-  logged: readonly Ended[],
+  log: readonly Ended[],
   onNodes: OnNodes,
   takenAt: number,
 ): Repair {
-  // `NODE_FAIL` is the end of a job that the queue has no more.
-  const log = logged.filter(({ state }) => state !== 'PENDING');
-  const known = new Set(queue.flatMap(({ name, array }) => [name, array]));
-  const gone = new Set(log.filter(({ task }) => task === undefined).map(({ job }) => job));
-  const isRecent = ({ endedAt }: Ended) => endedAt >= takenAt - STATE_AGE_S;
-  const news = log.filter((it) => isFinal(it) && isRecent(it));
-  const arrays = new Set(queue.map(({ array }) => array));
-  // A node has seen the end of a job that was requeued just now, too. An older line says nothing of this run.
-  const told = new Set(logged.filter((it) => isFinal(it) || isRecent(it)).map(({ job }) => job));
-  // Only the old controller knew of these exits: their results are unknown.
-  const untold = [...onNodes.ended]
-    .filter((job) => known.has(job) && !told.has(job))
-    .map((job): Ended => ({ job, name: job, state: 'ENDED', endedAt: takenAt }));
-  const missing = scripts
-    .filter(({ job }) => !known.has(job) && !gone.has(job) && !onNodes.ended.has(job))
-    .map((script) => ({
-      ...script,
-      endedTasks: new Set(log.flatMap(({ task }) => (task?.array === script.job ? [task.index] : []))),
-    }));
+  const recent = [...log, ...onNodes.logged].filter(({ endedAt }) => endedAt >= takenAt - STATE_AGE_S);
+  const linesOf = Map.groupBy(recent, ({ name }) => name);
+  const sharing = Map.groupBy(queue, ({ job }) => job);
+  const tasks = tasksOf(onNodes);
+  const ended: [Queued, End][] = [];
+  const strays: [Queued, string][] = [];
+  const released: Queued[] = [];
+  for (const it of queue) {
+    if (it.name.includes('+') || !ACTIVE.includes(it.state)) continue;
+    const isPending = it.state === 'PENDING';
+    const own = sharing.get(it.job)?.length === 1 ? it.job : undefined;
+    const number = (isPending ? tasks.get(`${it.name} ${it.user}`) : undefined) ?? own;
+    const lines = linesOf.get(it.name) ?? [];
+    const end = endInLog(lines) ?? (number === undefined ? undefined : endOnNode(number, lines, onNodes));
+    if (number !== undefined && (onNodes.running.has(number) || onNodes.unreported.has(number))) {
+      // One that the queue has as running tells its end itself.
+      if (end?.state === 'CANCELLED') ended.push([it, end]);
+      else if (isPending) strays.push([it, number]);
+    } else if (end !== undefined) ended.push([it, end]);
+    // The tasks that have not begun have one line together.
+    else if (isPending && endInLog(linesOf.get(it.array) ?? [])?.state === 'CANCELLED')
+      ended.push([it, { state: 'CANCELLED' }]);
+    else if (it.isStray) released.push(it);
+  }
+  return { ended, strays, released };
+}
+
+/**
+ * What has ended of a job that the queue lacks.
+ *
+ * @returns undefined while some of it runs
+ */
+export function pastOf({ job, user }: Claim, log: readonly Ended[], onNodes: OnNodes) {
+  const isOwn = (name: string) => name === job || name.startsWith(`${job}_`);
+  const numbers = new Map([[job, job]]);
+  for (const [key, number] of tasksOf(onNodes)) {
+    const [name = '', owner] = key.split(' ');
+    if (!isOwn(name) || Number(owner) !== user) continue;
+    // The last task has the number of the array.
+    if (number === job) numbers.delete(job);
+    numbers.set(name, number);
+  }
+  if ([...numbers.values()].some((number) => onNodes.running.has(number))) return undefined;
+  const linesOf = Map.groupBy(
+    log.filter(({ name }) => isOwn(name)),
+    ({ name }) => name,
+  );
+  const ends = [...new Set([...numbers.keys(), ...linesOf.keys()])].flatMap((name) => {
+    const [lines = [], number] = [linesOf.get(name), numbers.get(name)];
+    const end = endInLog(lines) ?? (number === undefined ? undefined : endOnNode(number, lines, onNodes));
+    return end === undefined ? [] : [{ ...end, task: name.split('_')[1] }];
+  });
   return {
-    ended: [
-      ...news.filter(({ name, task }) => known.has(name) || arrays.has(task?.array ?? name)),
-      ...untold,
-    ],
-    lost: missing.filter(({ job }) => !onNodes.running.has(job)),
-    strays: {
-      held: queue.filter(({ name, state }) => state === 'PENDING' && onNodes.running.has(name)),
-      lost: missing.filter(({ job }) => onNodes.running.has(job)),
-    },
+    exit: ends.length === 0 ? undefined : Math.max(...ends.map(({ exit = 1 }) => exit)),
+    tasks: ends.flatMap(({ task }) => (task === undefined ? [] : [Number(task)])),
+    isCancelled: ends.some(({ task, state }) => task === undefined && state === 'CANCELLED'),
   };
+}
+
+/** How the script of a run has exited; undefined when SLURM has aborted it, and while it runs. */
+export function endOfRun({ exit }: SeenRun): End | undefined {
+  return exit === undefined ? undefined : { state: exit === 0 ? 'COMPLETED' : 'FAILED', exit };
+}
+
+/**
+ * The numbers of tasks, by name and user. A job that a task has submitted inherits its variables, and makes the same note
+ * with a greater number.
+ */
+function tasksOf({ runs }: OnNodes): ReadonlyMap<string, string> {
+  const greatestFirst = [...runs.values()].sort((a, b) => Number(b.job) - Number(a.job));
+  return new Map(
+    greatestFirst.flatMap(({ job, task }) => (task ? [[`${task.name} ${task.user}`, job]] : [])),
+  );
+}
+
+function endInLog(lines: readonly Ended[]): End | undefined {
+  const { state, exit = 0 } = lines.find(isFinal) ?? {};
+  if (state === undefined) return undefined;
+  // A job that ran out of time or memory may have the code 0.
+  return state === 'CANCELLED' ? { state } : { state, exit: state === 'COMPLETED' ? 0 : exit || 1 };
+}
+
+/** @param lines of the job in the log, none of them final: a run that a requeue has ended is not its end */
+function endOnNode(job: string, lines: readonly Ended[], onNodes: OnNodes): End | undefined {
+  const run = onNodes.runs.get(job);
+  // The node's agent is an older one, or its journal lacks the line.
+  if (run?.endedAt === undefined)
+    return onNodes.ended.has(job) && lines.length === 0 ? { state: 'ENDED' } : undefined;
+  const { beganAt = 0, endedAt: runEndedAt } = run;
+  return lines.some(({ endedAt }) => endedAt >= beganAt - 1 && endedAt <= runEndedAt + 1)
+    ? undefined
+    : endOfRun(run);
 }

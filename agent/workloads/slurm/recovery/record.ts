@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import * as z from 'zod';
-import { files } from '../../../base/host.ts';
+import { clock, files } from '../../../base/host.ts';
+import type { Claim } from '../receipts/messages.ts';
 
 /** A job that a controller crash removed from the queue, and its outcome. */
 export const lostJob = z.object({
@@ -9,7 +10,7 @@ export const lostJob = z.object({
   at: z.string(),
   user: z.number().optional(),
   name: z.string().optional(),
-  /** The number that it was submitted again under. */
+  /** The number that it was submitted again under; mostly its own. */
   now: z.string().optional(),
   /** Why it could not be. */
   reason: z.string().optional(),
@@ -20,11 +21,28 @@ const FILE = 'lost.json';
 const KEPT = 10_000;
 const BYTES = 8 * 1024 * 1024;
 
-/** With the state, so that it follows the controller. */
-export async function recordLost(stateFolder: string, job: LostJob): Promise<void> {
+/** @param outcome of its submission */
+export function recordFor({ job, user }: Claim, outcome: Pick<LostJob, 'name' | 'now' | 'reason'>): LostJob {
+  return { was: job, at: clock.wallClock().toISOString(), ...outcome, user };
+}
+
+/** Pure. One without a user only lists a number: a receipt can still bring that job back. */
+export function recordOf(records: readonly LostJob[], { job, user }: Claim): LostJob | undefined {
+  return records.findLast((it) => it.was === job && it.user === user);
+}
+
+/** With the state, so that it follows the controller. @param isVoid picks earlier records to remove */
+export async function recordLost(
+  stateFolder: string,
+  jobs: readonly LostJob[],
+  isVoid: (record: LostJob) => boolean = () => false,
+): Promise<void> {
   const before = await readLost(stateFolder);
-  const others = before.filter(({ was }) => was !== job.was);
-  const text = JSON.stringify([...others, job].slice(-KEPT));
+  const added = Map.groupBy(jobs, ({ was }) => was);
+  const isReplaced = ({ was, user }: LostJob) => added.get(was)?.some((it) => it.user === (user ?? it.user));
+  const others = before.filter((record) => !isReplaced(record) && !isVoid(record));
+  if (jobs.length === 0 && others.length === before.length) return;
+  const text = JSON.stringify([...others, ...jobs].slice(-KEPT));
   await files.writeDurable(path.join(stateFolder, FILE), text, 0o640);
 }
 

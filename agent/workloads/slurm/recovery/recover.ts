@@ -4,134 +4,176 @@ import { until } from '../../../runtime/contract/poll.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { awaitsHomes } from '../../backup/progress.ts';
 import type { Ask } from '../departed.ts';
-import { configFile, slurm, stateFolder as stateFolderOf } from '../programs.ts';
-import type { Ended } from './ended.ts';
-import { askForAllJobs } from './nodes.ts';
+import { saidBy } from '../journal.ts';
+import { configFile, slurm, stateFolder } from '../programs.ts';
+import { askForReceipts } from '../receipts/remote.ts';
+import type { Configuration } from '../settings/configuration.ts';
+import { cancelledMeanwhile } from './cancels.ts';
+import { copiesOf } from './copies.ts';
+import { recordGap } from './gaps.ts';
+import { openGate } from './gate.ts';
+import { submitUnderNewNumbers } from './new-numbers.ts';
+import { type Asking, askForAllJobs, type OnNodes } from './nodes.ts';
 import { awaitReports, openPartitions } from './opening.ts';
 import type { Strays } from './orphan-jobs.ts';
-import {
-  dealtWith,
-  type LostScript,
-  planRepair,
-  QUEUE_FORMAT,
-  type Queued,
-  queuedIn,
-  STATE_AGE_S,
-} from './plan.ts';
-import { readLost, recordLost } from './record.ts';
-import { submitAgain, submittedAgain } from './resubmit.ts';
+import { submitUnderOwnNumbers, waysToSubmit } from './own-numbers.ts';
+import { type End, planRepair, QUEUE_FORMAT, type Queued, queuedIn, STATE_AGE_S, STRAY } from './plan.ts';
+import { recordLost } from './record.ts';
+import { startSoon } from './requeue.ts';
 import { ANSWER_MS, insisting, isUp, noAnswer } from './retry.ts';
 import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts';
+import { endAs } from './stand-in.ts';
 import { fetchLeft, type Unasked } from './uncommitted-jobs.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
 import { requeueUnsent } from './unsent.ts';
+
+/** The agent hears of a changed file within this time. */
+const HEARD_MS = 50;
+/** The lost jobs are back by then. */
+const RECOVERY_MINUTES = 3;
 
 interface Recovery {
   readonly context: RoleContext;
   /** What the queue began with. */
   readonly crash: Crash;
+  /** The crashed controller has given no number from this one on. */
+  readonly firstJob: number;
+  readonly configuration: Pick<Configuration, 'write'>;
   readonly strays: Pick<Strays, 'add'>;
   readonly submitUnlaunched: SubmitUnlaunched;
 }
 
+/** What the steps of a recovery share. */
+interface Step extends Recovery {
+  readonly asking: Asking;
+  /** See `insisting`. */
+  readonly ask: Ask;
+  readonly onNodes: OnNodes;
+  readonly signal: AbortSignal;
+}
+
 /**
- * After the loss of a controller with its machine: end jobs that have exited, resubmit lost ones, and open the
- * partitions once the nodes have reported their jobs. A later holder may repeat each step.
+ * After the loss of a controller with its machine: put lost jobs back into the queue, keep those that have run from running
+ * again, and open the partitions once the nodes have reported their jobs. A later holder may repeat each step.
  *
  * @returns the nodes that may bring further jobs when they return
  * @throws AgentError `program.failed` when slurmctld fails meanwhile: nothing is lost by trying again
  */
-export async function recover(
-  { context, crash, strays, submitUnlaunched }: Recovery,
-  signal: AbortSignal,
-): Promise<Unasked | undefined> {
-  const [config, stateFolder] = [configFile(context.paths), stateFolderOf(context)];
-  const ask = (...argv: [string, ...string[]]) => slurm(argv, { config, signal });
-  const insist = insisting(ask, signal);
+export async function recover(recovery: Recovery, signal: AbortSignal): Promise<Unasked | undefined> {
+  const { context, crash } = recovery;
+  const config = configFile(context.paths);
+  const ask: Ask = (...argv) => slurm(argv, { config, signal });
   const asking = { ...context, recovery: signal };
+  const ageMs = Math.max(0, clock.wallClock().getTime() - Date.parse(crash.takenAt)) || 0;
   // At once: this controller hears of all exits from here on.
-  const takenMs = Date.parse(crash.takenAt) || 0;
-  const ageMs = takenMs === 0 ? 0 : clock.wallClock().getTime() - takenMs;
-  const onNodes = await askForAllJobs(asking, Math.max(0, ageMs) + STATE_AGE_S * 1_000);
-  // What follows copes with one that does not answer in time.
-  await until(() => isUp(ask), ANSWER_MS, signal);
-  // Nodes that start as well wait for a report.
-  await context.report({ summary: 'recovering the queue after a crash' });
-  const shown = await ask('squeue', '--all', '--noheader', `--format=${QUEUE_FORMAT}`);
-  // Without the queue, all of its jobs would look lost.
-  if (shown === undefined) throw noAnswer();
-  const queue = queuedIn(shown);
+  const asked = askForAllJobs(asking, { sinceMs: ageMs + STATE_AGE_S * 1_000 });
+  const report = async () => {
+    // What follows copes with one that does not answer in time.
+    await until(() => isUp(ask), ANSWER_MS, signal);
+    // Nodes that start as well wait for a report.
+    await context.report({ summary: 'recovering the queue after a crash' });
+  };
   const { lastJob } = crash;
-  const unasked = lastJob === undefined ? undefined : await fetchLeft(asking, stateFolder, lastJob);
-  const before = await readLost(stateFolder);
-  const scripts = await scriptsAside(stateFolder);
-  const log = await readEnded(stateFolder);
-  const done = dealtWith(before, queue, scripts, log, onNodes);
-  const left = scripts.filter(({ job }) => !done.has(job));
-  const repair = planRepair(queue, left, log, onNodes, takenMs / 1_000);
-  for (const job of repair.ended) await end(job, queue, insist);
-  /** Those that run somewhere, until they have ended. */
-  const open = new Set([
-    ...repair.strays.held.map(({ name }) => name),
-    ...repair.strays.lost.map(({ job }) => job),
-  ]);
-  const close = async (job: string): Promise<void> => {
-    open.delete(job);
-    await forgetScripts(stateFolder, [...open]);
-  };
-  for (const { name } of repair.strays.held) {
-    await insist('scontrol', 'hold', name);
-    await ask('scontrol', 'update', `jobid=${name}`, 'comment=runs since before the controller moved');
-    strays.add({
-      job: name,
-      done: () => end({ job: name, name, state: 'ENDED', endedAt: 0 }, queue, insist).then(() => close(name)),
-      again: () => insist('scontrol', 'release', name).then(() => close(name)),
-    });
-  }
-  // Now: when the nodes report, SLURM gives these jobs up.
+  const fetched = lastJob === undefined ? undefined : fetchLeft(asking, stateFolder(context), lastJob);
+  const [onNodes, unasked] = await Promise.all([asked, fetched, report()]);
+  const step = { ...recovery, asking, ask: insisting(ask, signal), onNodes, signal };
+  await restoreJobs(step);
+  await repairQueue(step);
   await requeueUnsent(context, signal).catch((error) => expected(error, 'program.'));
-  const numbers = new Map(before.flatMap(({ was, now }) => (now === undefined ? [] : [[was, now]])));
-  const submit = async (script: LostScript): Promise<void> => {
-    const lost = await submitAgain(script, numbers, context.address ?? '', signal);
-    if (lost === undefined) return;
-    // One that has failed meanwhile refuses nothing: its next start continues here.
-    if (lost.now === undefined && !(await isUp(ask))) throw noAnswer();
-    if (lost.now !== undefined) numbers.set(script.job, lost.now);
-    await recordLost(stateFolder, lost);
-  };
-  const again = await submittedAgain(stateFolder, repair.lost);
-  for (const script of repair.lost) if (!again.has(script.job)) await submit(script);
-  for (const script of repair.strays.lost) {
-    const done = () => close(script.job);
-    strays.add({ job: script.job, done, again: () => submit(script).then(done) });
-  }
-  await forgetScripts(stateFolder, [...open]);
   await awaitReports(context.view, ask, signal);
   // If it fails here, the next look does it.
-  await submitUnlaunched(context, signal).catch((error) => expected(error, 'program.'));
+  await recovery.submitUnlaunched(context, signal).catch((error) => expected(error, 'program.'));
   if (awaitsHomes(context.view.get('registry'))) return unasked;
   if (!(await until(() => openPartitions(ask), ANSWER_MS, signal))) throw noAnswer();
   return unasked;
 }
 
-/** The queue would run it again, or keep its processors for a job that is gone. Those that waited for it go on. */
-async function end(job: Ended, queue: readonly Queued[], ask: Ask): Promise<void> {
-  const met = new RegExp(
-    `\\b(${job.state === 'COMPLETED' ? 'afterok|' : 'afternotok|'}afterany|after):${job.name}(\\(\\w+\\))?`,
+/** Submit the jobs that the saved state lacks, skip the other numbers that may be in use, and accept new jobs. */
+async function restoreJobs(step: Step): Promise<void> {
+  const { context, crash, firstJob, ask, signal } = step;
+  const state = stateFolder(context);
+  const { from = firstJob, takenAt } = crash;
+  const queued = new Set((await readQueue(ask)).flatMap(({ job, array }) => [job, array]));
+  const logged = new Set((await readEnded(state)).map(({ job }) => job));
+  const isLost = ({ job }: { job: string }) =>
+    !queued.has(job) && (Number(job) < from ? !logged.has(job) : Number(job) < firstJob);
+  const { copies, damaged } = await copiesOf((await scriptsAside(state)).filter(isLost), signal);
+  const receipts = (await askForReceipts(step.asking, step.onNodes.keepReceipts, from)).filter(isLost);
+  const records = await submitUnderOwnNumbers(waysToSubmit(copies, receipts), context, ask);
+  await step.configuration.write(context, { closed: true, firstJob });
+  // It saves the queue, and has every node report.
+  if ((await ask('scontrol', 'reconfigure')) === undefined) throw noAnswer();
+  const queue = (await readQueue(ask)).filter(({ array }) => Number(array) >= from);
+  const restored = new Map(queue.map(({ array, user }) => [array, { job: array, user }]));
+  const at = clock.wallClock().toISOString();
+  const told = new Set([
+    ...restored.keys(),
+    ...queue.map(({ job }) => job),
+    ...records.map(({ was }) => was),
+  ]);
+  const unsaved = damaged.filter(({ was }) => !told.has(was)).map((it) => ({ ...it, at }));
+  // The record of a submission may have outlived it: in a copy some files are newer than others.
+  await recordLost(
+    state,
+    [...unsaved, ...records],
+    ({ now }) => Number(now) >= from && !restored.has(now ?? ''),
   );
-  for (const { name, dependency } of queue.filter((it) => met.test(it.dependency))) {
-    const left = dependency
-      .split(',')
-      .filter((part) => !met.test(part))
-      .join(',')
-      .replaceAll(/\(\w+\)/g, '');
-    await ask('scontrol', 'update', `jobid=${name}`, `dependency=${left}`);
+  const gap = { from, to: firstJob, takenAt, at, restored: [...restored.values()] };
+  await recordGap(state, gap);
+  // Otherwise the next holder could give the numbers of new jobs a second time.
+  await untilCommitted(context, signal);
+  await openGate(context.paths);
+  // The nodes offer the other receipts by themselves.
+  const others = copies.filter(({ job }) => !told.has(job));
+  if (others.length > 0) await submitUnderNewNumbers(others, gap, context, signal);
+  await forgetScripts(state, { takenAt });
+}
+
+/** Keep jobs that have run since the state was saved from running again. */
+async function repairQueue({ context, crash, strays, onNodes, ask, signal }: Step): Promise<void> {
+  const state = stateFolder(context);
+  const takenAt = Date.parse(crash.takenAt) / 1_000 || 0;
+  const queue = await readQueue(ask);
+  const said = await saidBy('role-slurm-controller', RECOVERY_MINUTES);
+  const cancelled = cancelledMeanwhile(queue, said).filter(({ array }) => Number(array) >= (crash.from ?? 0));
+  for (const { name } of cancelled) await ask('scancel', '--quiet', name);
+  const left = queue.filter((job) => !cancelled.includes(job));
+  const repair = planRepair(left, await readEnded(state), onNodes, takenAt);
+  const end = (job: Queued, how: End) => endAs(job, how, state, ask);
+  const release = async ({ name }: Queued) => {
+    await ask('scontrol', 'release', name);
+    await ask('scontrol', 'update', `jobid=${name}`, 'admincomment=');
+  };
+  for (const [job, how] of repair.ended) await end(job, how);
+  for (const job of repair.released) await release(job);
+  for (const [job, number] of repair.strays) {
+    await ask('scontrol', 'update', `jobid=${job.name}`, `admincomment=${STRAY}`);
+    await ask('scontrol', 'hold', job.name);
+    strays.add({ job: number, done: (how) => end(job, how), again: () => release(job) });
   }
-  await ask(
-    'scontrol',
-    'update',
-    `jobid=${job.name}`,
-    `comment=ended before the controller moved: ${job.state}`,
+  const requeued = repair.ended.filter(([{ state }, { exit }]) => state !== 'PENDING' && exit !== undefined);
+  const names = requeued.map(([{ name }]) => name);
+  await startSoon(names, ask, clock, signal);
+}
+
+async function readQueue(ask: Ask): Promise<readonly Queued[]> {
+  const shown = await ask(
+    'squeue',
+    '--all',
+    '--array',
+    '--states=all',
+    '--noheader',
+    `--Format=${QUEUE_FORMAT}`,
   );
-  await ask('scancel', '--quiet', job.name);
+  // Without the queue, all of its jobs would look lost.
+  if (shown === undefined) throw noAnswer();
+  return queuedIn(shown);
+}
+
+/** Until other nodes have the state as it is now. @throws the reason of the signal */
+async function untilCommitted(context: RoleContext, signal: AbortSignal): Promise<void> {
+  const sinceMs = clock.monotonicMs() + HEARD_MS;
+  const isCommitted = async () => context.lagMs() < clock.monotonicMs() - sinceMs;
+  await until(isCommitted, Number.POSITIVE_INFINITY, signal, HEARD_MS);
+  signal.throwIfAborted();
 }

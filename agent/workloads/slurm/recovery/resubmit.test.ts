@@ -1,36 +1,35 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import * as path from 'node:path';
 import { test } from 'node:test';
-import { environmentFile } from '../testing/environment-file.ts';
-import { submitAgain, submittedAgain } from './resubmit.ts';
+import type { Submission } from '../submission.ts';
+import { renumbered } from './resubmit.ts';
 
-test('a job that a recovery submitted again without a record is not submitted twice', async (t) => {
-  const state = mkdtempSync(path.join(tmpdir(), 'slurm-state.'));
-  t.after(() => rmSync(state, { recursive: true }));
-  const write = (parent: string, job: number, user: number, comment = '') => {
-    const folder = path.join(state, parent, `hash.${job % 10}`, `job.${job}`);
-    mkdirSync(folder, { recursive: true });
-    const said = `CLUSTEROS_SUBMISSION=user_id=${user}&group_id=${user}&comment=${encodeURIComponent(comment)}`;
-    writeFileSync(path.join(folder, 'environment'), environmentFile(said));
-  };
-  for (const job of [7, 8, 9]) write('aside', job, 20001);
-  write('', 10007, 20001, 'nightly; was job 7');
-  write('aside', 10008, 20002, 'was job 8');
-  const lost = [7, 8, 9].map((job) => ({ job: `${job}`, folder: '', endedTasks: new Set<number>() }));
-  assert.deepEqual([...(await submittedAgain(state, lost))], ['7']);
-  assert.deepEqual([...(await submittedAgain(state, []))], []);
+const FIRST: Submission = {
+  ...{ owner: { user: 7, group: 7 }, name: 'x', umask: '022', environment: [], args: [], hasBegin: false },
+  ...{ parts: [['-n1'], ['-n2']], script: Buffer.from('#!/bin/sh\nwork\n') },
+  ...{ array: undefined, comment: undefined, dependency: undefined },
+};
+const NOT_RUN = { was: '9', numbers: [], tasks: [], isCancelled: false };
+
+test('a job with a new number names the old one, and waits for the new numbers of others', () => {
+  const first = { ...FIRST, comment: 'nightly', dependency: 'afterok:7:8_7?after:7+8' };
+  assert.deepEqual(renumbered(first, { ...NOT_RUN, numbers: [['7', '10007']] }).parts, [
+    ['-n1', '--comment=nightly; was job 9', '--dependency=afterok:10007:8_7?after:10007+8', '--begin=now+3'],
+    ['-n2'],
+  ]);
 });
 
-test('a job whose record lacks an id is listed as lost, and is not submitted as root', async (t) => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'slurm-job.'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  writeFileSync(path.join(folder, 'script'), '#!/bin/sh\nid\n\0');
-  for (const ids of ['', 'group_id=7', 'user_id=7', 'user_id=&group_id=7', 'user_id=root&group_id=root']) {
-    writeFileSync(path.join(folder, 'environment'), environmentFile(`CLUSTEROS_SUBMISSION=name=x&${ids}`));
-    const script = { job: '7', folder, endedTasks: new Set<number>() };
-    const { at: _at, ...lost } = (await submitAgain(script, new Map(), '127.0.0.1', t.signal)) ?? {};
-    assert.deepEqual(lost, { was: '7', name: 'x', reason: 'its user was not saved: submit it again' }, ids);
-  }
+test("only unfinished tasks of a lost array run again, and not before their user's own time", () => {
+  const array = { ...FIRST, parts: [[]], array: '1-4%2', hasBegin: true };
+  const { parts, script } = renumbered(array, { ...NOT_RUN, tasks: [2], exit: 0 });
+  assert.deepEqual([parts, script], [[['--comment=was job 9', '--array=1,3-4%2']], FIRST.script]);
+});
+
+test('a job that has ended or was cancelled does not run its script again', () => {
+  const array = { ...FIRST, array: '1-2' };
+  const scripts = [
+    renumbered(FIRST, { ...NOT_RUN, exit: 3 }),
+    renumbered(array, { ...NOT_RUN, tasks: [1, 2], exit: 3 }),
+    renumbered(array, { ...NOT_RUN, exit: 3, isCancelled: true }),
+  ].map(({ script }) => String(script));
+  assert.deepEqual(new Set(scripts), new Set(['#!/bin/sh\nexit 3\n']));
 });

@@ -1,107 +1,117 @@
-import * as path from 'node:path';
+import { randomUUID } from 'node:crypto';
+import * as z from 'zod';
 import { expected } from '../../../base/errors.ts';
 import type { Ended } from '../../../base/host/programs.ts';
-import { clock, files, programs } from '../../../base/host.ts';
-import { environmentAgain, submissionIn } from '../submission.ts';
-import type { LostScript } from './plan.ts';
-import type { LostJob } from './record.ts';
+import { programs } from '../../../base/host.ts';
+import { environmentAgain, type Submission } from '../submission.ts';
 import { asUser } from './run-as-user.ts';
-import { scriptsAside, scriptsIn } from './scripts.ts';
 import { tasksLeft } from './tasks.ts';
 
 const SBATCH = ['/usr/bin/sbatch', '--parsable', '--propagate=NONE'] as const;
-const SBATCH_SECONDS = 60;
+const SBATCH_SECONDS = 30;
+/** {@link submitAgain} has ended by then. */
+export const SBATCH_MS = 2_000 * SBATCH_SECONDS;
 /** EXIT_GROUP and EXIT_USER of systemd.exec(5). */
 const NO_ACCOUNT = [216, 217];
-const FILE_BYTES = 16 * 1024 * 1024;
-const COMMENT = '--comment=';
-const WAITS = /^--(?:hold$|dependency=)/;
-/** Ends the comment of a job that was submitted again. */
-const WAS = /(?:^|; )was job (\d+)$/;
+/** Ends the comment of a job that has got a new number. */
+export const WAS = /(?:^|; )was job (\d+)$/;
+/** Other nodes have the files of the new job by then. Without them, the next holder would submit it again although it ran. */
+const LATER = '--begin=now+3';
 
-/**
- * Those that an earlier recovery has submitted already: it ended between the submission and its record, and only the
- * comment of the new job tells. That of another user's job proves nothing.
- *
- * @param lost in the order of their numbers
- * @returns numbers
- */
-export async function submittedAgain(
-  stateFolder: string,
-  lost: readonly LostScript[],
-): Promise<ReadonlySet<string>> {
-  const oldest = Number(lost[0]?.job ?? Infinity);
-  const scripts = [...(await scriptsIn(stateFolder)), ...(await scriptsAside(stateFolder))];
-  const seen = new Map<string, { readonly user: number; readonly was: string | undefined }>();
-  for (const { job, folder } of scripts) {
-    if (Number(job) < oldest || seen.has(job)) continue;
-    const { owner, options = [] } = (await readSubmission(folder)) ?? {};
-    if (owner === undefined) continue;
-    const comment = options.find((option) => option.startsWith(COMMENT)) ?? '';
-    seen.set(job, { user: owner.user, was: WAS.exec(comment.slice(COMMENT.length))?.[1] });
-  }
-  const again = [...seen.values()].flatMap(({ user, was = '' }) =>
-    seen.get(was)?.user === user ? [was] : [],
-  );
-  return new Set(again);
+/** For a job that gets a new number. */
+const change = z.object({
+  /** Its old number. */
+  was: z.string(),
+  /** Of other jobs, old and new: dependencies follow them. */
+  numbers: z.array(z.tuple([z.string(), z.string()])),
+  /** Its exit code, if it has ended. For an array that of the whole, should no task be left. */
+  exit: z.int().optional(),
+  /** Tasks that have ended. */
+  tasks: z.array(z.int()),
+  /** With all tasks that had not begun. */
+  isCancelled: z.boolean(),
+});
+type Change = z.infer<typeof change>;
+
+/** How to submit a job again. */
+export const orderSchema = z.object({
+  /** The service address. */
+  controller: z.string(),
+  /** Of this order alone; see gate.ts. */
+  token: z.string(),
+  /** Absent for a job that gets its own number: it is submitted as it was. */
+  change: change.optional(),
+});
+export type Order = z.infer<typeof orderSchema>;
+
+export function newOrder(controller: string, change?: Change): Order {
+  return { controller, token: randomUUID(), change };
 }
 
-async function readSubmission(folder: string, numbers: ReadonlyMap<string, string> = new Map()) {
-  const environment = (await files.readLimited(path.join(folder, 'environment'), FILE_BYTES))?.bytes;
-  return environment && submissionIn(environment, numbers);
+/** The job's number, or why it has none. */
+export const outcomeSchema = z.object({
+  name: z.string().max(200).optional(),
+  now: z
+    .string()
+    .regex(/^\d{1,10}$/)
+    .optional(),
+  reason: z.string().max(400).optional(),
+});
+export type Outcome = z.infer<typeof outcomeSchema>;
+
+/** A job that SLURM had accepted, and that the queue lacks. */
+export interface Lost {
+  /** Its number. */
+  readonly job: string;
+  readonly user: number;
+  /** @returns undefined when the node with its receipt does not answer */
+  submit(order: Order): Promise<Outcome | undefined>;
 }
 
-/**
- * sbatch parses the script, and opens the files that its options name: so it runs as the job's user, never as root.
- *
- * @param controller the service address
- * @returns what to record; undefined when nothing of it is left to run
- */
-export async function submitAgain(
-  { job, folder, endedTasks, launched }: LostScript,
-  numbers: ReadonlyMap<string, string>,
-  controller: string,
-  signal: AbortSignal,
-): Promise<LostJob | undefined> {
-  const at = clock.wallClock().toISOString();
-  const script = (await files.readLimited(path.join(folder, 'script'), FILE_BYTES))?.bytes;
-  const said = await readSubmission(folder, numbers);
-  if (said === undefined || script === undefined) {
-    return { was: job, at, reason: 'its submit options were not saved in time' };
-  }
-  const { owner, name } = said;
-  if (owner === undefined) return { was: job, at, name, reason: 'its user was not saved: submit it again' };
-  const record = { was: job, at, user: owner.user, name };
-  if (said.isPart) {
-    const reason = 'a heterogeneous job, of which only the first part was saved: submit it again';
-    return { ...record, reason };
-  }
-  const tasks =
-    said.array === undefined ? undefined : tasksLeft(`${launched?.task ?? said.array}`, endedTasks);
-  // All of it had run when the controller was lost.
-  if (said.array !== undefined && tasks === undefined) return undefined;
-  const kept = said.options.filter((option) => launched === undefined || !WAITS.test(option));
-  const options = [...kept, ...(tasks === undefined ? [] : [`--array=${tasks}`])];
-  const comment = options.find((option) => option.startsWith(COMMENT));
-  const known = comment === undefined ? COMMENT : `${comment}; `;
+/** sbatch parses the script, and opens the files that its options name: so it runs as the user who first ran it. */
+export async function submitAgain(first: Submission, order: Order, signal?: AbortSignal): Promise<Outcome> {
+  const { owner, umask, parts, script, args } = order.change ? renumbered(first, order.change) : first;
+  const options = parts.flatMap((part, at) => (at === 0 ? part : [':', ...part]));
   const { argv, input } = asUser({
     ...owner,
     // A job has the umask of its sbatch, whatever its environment says.
-    umask: said.umask,
-    environment: environmentAgain(said, controller),
-    argv: [...SBATCH, ...options, `${known}was job ${job}`, '/dev/stdin', ...said.args],
-    // sbatch reads a script to its end, while SLURM keeps it with a zero behind it.
-    input: script.subarray(0, script.findLastIndex((byte) => byte !== 0) + 1),
+    umask,
+    environment: environmentAgain(first, order),
+    argv: [...SBATCH, ...options, ...(script === undefined ? [] : ['/dev/stdin', ...args])],
+    input: script ?? new Uint8Array(),
     limitSeconds: SBATCH_SECONDS,
   });
   const ended = await programs
-    .run(argv, { input, signal, timeoutMs: 2_000 * SBATCH_SECONDS })
+    .run(argv, { input, signal, timeoutMs: SBATCH_MS })
     .catch((error) => expected(error, 'program.output'));
-  return { ...record, ...outcomeOf(ended) };
+  return { name: first.name.slice(0, 200), ...outcomeOf(ended) };
 }
 
-/** Only the number counts: with `#SBATCH --wait` sbatch prints it, and is then killed. @param ended undefined for a flood */
-function outcomeOf(ended: Ended | undefined): Pick<LostJob, 'now' | 'reason'> {
+/** What is left of a job, for a new number. One that has ended only exits with its code, for those that wait for it. Pure. */
+export function renumbered(
+  first: Submission,
+  { was, numbers, exit, tasks, isCancelled }: Change,
+): Submission {
+  const comment = `--comment=${first.comment ? `${first.comment}; ` : ''}was job ${was}`;
+  const left = first.array === undefined || isCancelled ? undefined : tasksLeft(first.array, new Set(tasks));
+  if (left === undefined && exit !== undefined) {
+    const options = ['--output=/dev/null', '--chdir=/', `--job-name=${first.name}`, comment];
+    return { ...first, parts: [options], script: Buffer.from(`#!/bin/sh\nexit ${exit}\n`) };
+  }
+  const now = new Map(numbers);
+  const dependency = first.dependency?.replace(/(?<=^|[:,?])\d+/g, (number) => now.get(number) ?? number);
+  const [leader = [], ...others] = first.parts;
+  const added = [
+    comment,
+    ...(dependency ? [`--dependency=${dependency}`] : []),
+    ...(left === undefined ? [] : [`--array=${left}`]),
+    ...(first.hasBegin ? [] : [LATER]),
+  ];
+  return { ...first, parts: [[...leader, ...added], ...others] };
+}
+
+/** Only the number counts: with `--wait` an older cli_filter lets sbatch wait until it is killed. @param ended undefined for a flood */
+function outcomeOf(ended: Ended | undefined): Outcome {
   if (ended === undefined) return { reason: 'sbatch printed more than 1 MiB' };
   const now = /^(\d{1,10})(?:;.*)?$/m.exec(ended.stdout)?.[1];
   if (now !== undefined) return { now };
@@ -110,7 +120,7 @@ function outcomeOf(ended: Ended | undefined): Pick<LostJob, 'now' | 'reason'> {
     .trim()
     .slice(-300);
   const silent = NO_ACCOUNT.includes(ended.code)
-    ? "its user or group does not exist on the controller's node"
+    ? 'its user or group does not exist on the node that submits it again'
     : `sbatch exited with ${ended.code}`;
   return { reason: said || silent };
 }

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { test } from 'node:test';
-import { forgetScripts, isLeftToRecover, putScriptsAside, scriptsAside } from './scripts.ts';
+import { forgetCrash, forgetScripts, isLeftToRecover, putScriptsAside, scriptsAside } from './scripts.ts';
 
-const FIRST = { takenAt: '2026-12-18T15:00:00Z', lastJob: 8 };
-const SECOND = { takenAt: '2026-12-18T15:00:30Z', lastJob: 10_009 };
+const FIRST = { takenAt: '2026-12-18T15:00:00Z', lastJob: 8, from: 7 };
+const SECOND = { takenAt: '2026-12-18T15:00:30Z', lastJob: 10_009, from: 9 };
 
 test('scripts outlive a second crash during the recovery from the first one', async (t) => {
   const state = mkdtempSync(path.join(tmpdir(), 'slurm-state.'));
@@ -17,6 +17,8 @@ test('scripts outlive a second crash during the recovery from the first one', as
     writeFileSync(path.join(folder(job), 'script'), text);
   };
   const jobs = async () => (await scriptsAside(state)).map(({ job }) => job);
+  // The saved queue has this one.
+  write(6, 'six');
   write(7, 'seven');
   write(8, 'eight');
   assert.equal(await isLeftToRecover(state), false);
@@ -29,11 +31,10 @@ test('scripts outlive a second crash during the recovery from the first one', as
   assert.deepEqual(await jobs(), ['7', '8', '9']);
   const [seven] = await scriptsAside(state);
   assert.equal(readFileSync(path.join(seven?.folder ?? '', 'script'), 'utf8'), 'seven');
-  await forgetScripts(state, ['8']);
-  assert.deepEqual(await jobs(), ['8']);
-  assert.equal(await isLeftToRecover(state), true);
-  assert.deepEqual(await putScriptsAside(state, SECOND), SECOND);
-  await forgetScripts(state);
+  await forgetScripts(state, { takenAt: FIRST.takenAt });
   assert.deepEqual(await jobs(), []);
+  assert.equal(await isLeftToRecover(state), true);
+  assert.deepEqual(await putScriptsAside(state, SECOND), { ...SECOND, takenAt: FIRST.takenAt });
+  await forgetCrash(state);
   assert.equal(await isLeftToRecover(state), false);
 });

@@ -20,14 +20,29 @@ const LOG_BYTES = 64 * 1024 * 1024;
 /** Some ten thousand jobs. */
 const FULL_BYTES = 4 * 1024 * 1024;
 
+/** Where slurmctld keeps the files of a job. */
+export function jobFolder(stateFolder: string, job: number): string {
+  return path.join(stateFolder, `hash.${job % 10}`, `job.${job}`);
+}
+
 /** All batch jobs whose scripts lie below the folder, in the order of their numbers. */
-export async function scriptsIn(stateFolder: string): Promise<readonly Script[]> {
+export function scriptsIn(stateFolder: string): Promise<readonly Script[]> {
+  return entriesIn(stateFolder, 'folder');
+}
+
+/** The files that an interrupted recovery has left in the place of such folders; see own-numbers.ts. */
+export async function placeholdersIn(stateFolder: string): Promise<readonly string[]> {
+  return (await entriesIn(stateFolder, 'file')).map(({ folder }) => folder);
+}
+
+async function entriesIn(stateFolder: string, kind: 'folder' | 'file'): Promise<readonly Script[]> {
   const found: Script[] = [];
   for (const { name } of (await files.list(stateFolder)) ?? []) {
     if (!HASH.test(name)) continue;
     for (const entry of (await files.list(path.join(stateFolder, name))) ?? []) {
       const [, job] = JOB.exec(entry.name) ?? [];
-      if (job !== undefined) found.push({ job, folder: path.join(stateFolder, name, entry.name) });
+      if (job !== undefined && entry.kind === kind)
+        found.push({ job, folder: path.join(stateFolder, name, entry.name) });
     }
   }
   return found.sort((a, b) => Number(a.job) - Number(b.job));
@@ -89,6 +104,8 @@ const crash = z.object({
   takenAt: z.string(),
   /** Its greatest number of a job; absent when it is not what was committed last. */
   lastJob: z.number().optional(),
+  /** The first number that its saved queue lacks; absent once the lost jobs are back. */
+  from: z.number().optional(),
 });
 /** The state that a recovery begins with. */
 export type Crash = z.infer<typeof crash>;
@@ -96,24 +113,27 @@ export type Crash = z.infer<typeof crash>;
 const CRASH = 'crash.json';
 
 /**
- * slurmctld removes the scripts of jobs that its state does not know: links to all of them stay beside it, with those that an
+ * slurmctld removes the scripts of jobs that its state does not know: links to them stay beside it, with those that an
  * interrupted recovery had left. They are part of the state, so that the next holder has them if this one fails meanwhile.
  *
- * @returns the same, or that of the recovery that was interrupted: nobody has corrected the queue since
+ * @returns the same, with what an interrupted recovery has not corrected yet
  */
 export async function putScriptsAside(stateFolder: string, restored: Crash): Promise<Crash> {
   const aside = asideFolder(stateFolder);
   await files.needFolder(aside, 0o700);
   const file = path.join(aside, CRASH);
-  const first = (await readRecord(file, 1_000, crash)) ?? restored;
+  const first = { ...restored, ...(await readRecord(file, 1_000, crash)) };
   await files.writeDurable(file, JSON.stringify(first), 0o600);
-  const names = ((await files.list(stateFolder)) ?? [])
-    .map(({ name }) => name)
-    .filter((name) => HASH.test(name));
-  if (names.length === 0) return first;
-  const from = names.map((name) => path.join(stateFolder, name));
-  const copy = ['cp', '--recursive', '--link', '--force', '--', ...from, aside] as const;
-  await programs.runOk(copy, { timeoutMs: 60_000 });
+  const unsaved = (await scriptsIn(stateFolder)).filter(({ job }) => Number(job) >= (restored.from ?? 0));
+  const byPlace = Map.groupBy(unsaved, ({ job }) => path.dirname(jobFolder(aside, Number(job))));
+  const copied = [...byPlace].map(async ([place, scripts]) => {
+    await files.needFolder(place, 0o700);
+    const from = scripts.map(({ folder }) => folder);
+    await programs.runOk(['cp', '--recursive', '--link', '--force', '--', ...from, place], {
+      timeoutMs: 60_000,
+    });
+  });
+  await Promise.all(copied);
   return first;
 }
 
@@ -123,7 +143,7 @@ export async function addAside(
   job: string,
   found: readonly (readonly [name: string, content: Buffer])[],
 ): Promise<void> {
-  const folder = path.join(asideFolder(stateFolder), `hash.${Number(job) % 10}`, `job.${job}`);
+  const folder = jobFolder(asideFolder(stateFolder), Number(job));
   await files.needFolder(folder, 0o700);
   for (const [name, content] of found) await files.writeVolatile(path.join(folder, name), content, 0o600);
 }
@@ -137,12 +157,15 @@ export async function scriptsAside(stateFolder: string): Promise<readonly Script
   return scriptsIn(asideFolder(stateFolder));
 }
 
-/** Once their jobs are in the queue again, or have ended. @param kept numbers of jobs that may still need theirs */
-export async function forgetScripts(stateFolder: string, kept: readonly string[] = []): Promise<void> {
+/** Once their jobs are in the committed queue again. @param left what the next holder needs of the crash from then on */
+export async function forgetScripts(stateFolder: string, left: Crash): Promise<void> {
   const aside = asideFolder(stateFolder);
-  if (kept.length === 0) return folders.removeTree(aside);
-  await files.remove(path.join(aside, CRASH));
-  for (const { job, folder } of await scriptsAside(stateFolder)) {
-    if (!kept.includes(job)) await folders.removeTree(folder);
-  }
+  await files.writeDurable(path.join(aside, CRASH), JSON.stringify(left), 0o600);
+  for (const { name } of (await files.list(aside)) ?? [])
+    if (HASH.test(name)) await folders.removeTree(path.join(aside, name));
+}
+
+/** Once slurmctld has saved the corrected queue. */
+export function forgetCrash(stateFolder: string): Promise<void> {
+  return folders.removeTree(asideFolder(stateFolder));
 }

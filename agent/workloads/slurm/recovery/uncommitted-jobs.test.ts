@@ -88,5 +88,5 @@ test('a success that only the former controller saw counts as the end of the job
     ask: async (kind: string) =>
       kind === COMPLETED_HERE ? [await completedHere(former, Date.parse('2026-12-18T15:00:10Z'))] : [{}],
   };
-  assert.deepEqual([...(await askForAllJobs(context, 30_000)).ended], ['7']);
+  assert.deepEqual([...(await askForAllJobs(context, { sinceMs: 30_000 })).ended], ['7']);
 });

@@ -3,13 +3,15 @@ import * as z from 'zod';
 import { clock, files } from '../../../base/host.ts';
 import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { JobsHere } from '../jobs-here.ts';
+import { isFinal } from './ended.ts';
+import { readGaps } from './gaps.ts';
 import { type Asking, askPatiently } from './nodes.ts';
 import { readLost, recordLost } from './record.ts';
 import { addAside, readEnded, type Script, scriptsIn } from './scripts.ts';
 
 /**
  * Batch jobs that only a former holder has: it accepted them while etcd had no quorum to record its state, and then lost
- * its lease. Its folder stays as it is until that node holds the role again.
+ * its lease. Its folder stays as it is until that node holds the role again. This covers nodes that keep no receipts.
  */
 export const LEFT_BEHIND = 'slurm-left';
 
@@ -25,7 +27,7 @@ const left = z.object({
 type Left = z.infer<typeof left>;
 /** Of an answer on the peer channel. */
 const PAGE_BYTES = 56 * 1024;
-const MOST_ENDS = 2_000;
+const MOST_ENDS = 400;
 
 /** A page of those on this node, in the order of their numbers; empty after the last. */
 export async function leftHere(stateFolder: string, asked: unknown): Promise<readonly Left[]> {
@@ -46,14 +48,16 @@ export async function leftHere(stateFolder: string, asked: unknown): Promise<rea
 }
 
 /**
- * The last jobs that a controller on this node saw succeed, as nodes tell their ends. The agent of the job's node may have
- * been restarting, and no copy of the state has them.
+ * The last ends that a controller on this node has logged; no copy of the state may have them. For older agents also its
+ * successes, as nodes tell their ends.
  */
 export async function completedHere(stateFolder: string, wallMs: number): Promise<JobsHere> {
-  const completed = (await readEnded(stateFolder)).filter(({ state }) => state === 'COMPLETED');
+  const final = (await readEnded(stateFolder)).filter(isFinal).slice(-MOST_ENDS);
+  const completed = final.filter(({ state }) => state === 'COMPLETED');
   return {
     running: [],
-    ended: completed.slice(-MOST_ENDS).map(({ job, endedAt }) => [job, wallMs - endedAt * 1_000]),
+    ended: completed.map(({ job, endedAt }) => [job, wallMs - endedAt * 1_000]),
+    logged: final.map(({ job, name, state, exit, endedAt }) => ({ job, name, state, exit, endedAt })),
   };
 }
 
@@ -89,8 +93,8 @@ export async function fetchLeft(context: Asking, stateFolder: string, after: num
 }
 
 /**
- * List as lost what a former holder brings when it returns. It is not submitted again: the job may have run on that
- * machine, or its user has repeated it by now.
+ * List as lost what a former holder brings when it returns. Only a receipt has such a job submitted again:
+ * without one, the node's agent cannot tell whether it has run there.
  *
  * @returns the nodes that still do not answer
  */
@@ -98,9 +102,11 @@ export async function listLeft(context: Asking, stateFolder: string, unasked: Un
   const jobs: string[] = [];
   const silent = await eachLeft(context, unasked, async ({ job }) => void jobs.push(job));
   if (jobs.length === 0) return silent;
-  const listed = new Set((await readLost(stateFolder)).map(({ was }) => was));
+  const restored = (await readGaps(stateFolder)).flatMap((gap) => gap.restored.map(({ job }) => job));
+  const listed = new Set([...restored, ...(await readLost(stateFolder)).map(({ was }) => was)]);
   const at = clock.wallClock().toISOString();
-  for (const was of jobs) if (!listed.has(was)) await recordLost(stateFolder, { was, at, reason: CUT_OFF });
+  const records = jobs.filter((was) => !listed.has(was)).map((was) => ({ was, at, reason: CUT_OFF }));
+  await recordLost(stateFolder, records);
   return silent;
 }
 

@@ -3,18 +3,22 @@ import { clock } from '../../../base/host.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import type { JobAges } from '../jobs-here.ts';
 import { configFile, slurm, stateFolder } from '../programs.ts';
+import type { Submission } from '../submission.ts';
+import { readCopy, readPart } from './copies.ts';
+import { redirectDependents } from './dependents.ts';
 import { type Ended, isFinal } from './ended.ts';
 import { GIVEN_UP, givenUp, KEPT_MINUTES } from './given-up.ts';
 import { askForJobs } from './nodes.ts';
-import { readLost, recordLost } from './record.ts';
-import { submitAgain } from './resubmit.ts';
-import { followEnded, readEnded, scriptsIn } from './scripts.ts';
+import { readLost, recordFor, recordLost } from './record.ts';
+import { newOrder, submitAgain } from './resubmit.ts';
+import { followEnded, jobFolder, readEnded } from './scripts.ts';
 
 const KEPT_MS = KEPT_MINUTES * 60_000;
 /** Questions to the nodes after a cancel: one may not answer at first. */
 const TRIES = 3;
 /** Of the end of a job, from the line of its node: the log has whole seconds, and slurmd tries for half a minute. */
 const [EARLIEST_MS, LATEST_MS] = [-2_000, 35_000];
+const WAITS = /^--(?:hold$|dependency=)/;
 
 type Context = Pick<RoleContext, 'address' | 'ask' | 'paths'>;
 
@@ -32,7 +36,7 @@ export function createSubmitUnlaunched(): SubmitUnlaunched {
     tries -= 1;
     const told = (await context.ask(GIVEN_UP)).flatMap((answer) => givenUp.safeParse(answer).data ?? []);
     if (told.length === 0) return;
-    const { running, ended } = await askForJobs(context, KEPT_MS);
+    const { running, ended } = await askForJobs(context, { sinceMs: KEPT_MS });
     const recorded = new Set((await readLost(stateFolder(context))).map(({ was }) => was));
     for (const it of cancelledByNodes(told, await readEnded(stateFolder(context)), wallMs)) {
       if (!recorded.has(it.name))
@@ -67,26 +71,24 @@ async function submitOnce(
   if (signal.aborted || (await slurm(['scontrol', 'ping'], { config, signal })) === undefined) return;
   const reason = 'a node cancelled it for a launch that was interrupted; check whether it ran';
   // First, so that a crash in between lists the job, and does not submit it twice.
-  await recordLost(state, { was, at: clock.wallClock().toISOString(), reason });
-  const folder = (await scriptsIn(state)).find((script) => script.job === (task?.array ?? job))?.folder;
-  if (hasBegun || folder === undefined) return;
-  const script = { job: was, folder, endedTasks: new Set<number>(), launched: { task: task?.index } };
-  const lost = await submitAgain(script, new Map(), context.address ?? '', signal);
-  if (lost !== undefined) await recordLost(state, lost);
-  if (lost?.now !== undefined) await handOver(was, lost.now, { config, signal });
+  await recordLost(state, [{ was, at: clock.wallClock().toISOString(), reason }]);
+  const copy = hasBegun ? undefined : await copyOf(state, Number(task?.array ?? job));
+  if (copy === undefined) return;
+  // SLURM had launched it, or this one task of it: it waits for nothing any more.
+  const parts = copy.parts.map((part) => part.filter((option) => !WAITS.test(option)));
+  const launched = { ...copy, parts, dependency: undefined, array: task && String(task.index) };
+  const order = newOrder(context.address ?? '', { was, numbers: [], tasks: [], isCancelled: false });
+  const outcome = await submitAgain(launched, order, signal);
+  await recordLost(state, [recordFor({ job: was, user: copy.owner.user }, outcome)]);
+  if (outcome.now !== undefined)
+    await redirectDependents({ was, now: outcome.now }, state, (...argv) => slurm(argv, { config, signal }));
 }
 
-/** Jobs that waited for the success of the one wait for the other. */
-async function handOver(was: string, now: string, how: Parameters<typeof slurm>[1]): Promise<void> {
-  const shown = await slurm(['squeue', '--all', '--noheader', '--format=%i|%Q|%E'], how);
-  // `(failed)`, or `(unfulfilled)` while the cancelled one is completing.
-  const former = `afterok:${was}(`;
-  for (const line of (shown ?? '').split('\n').filter((it) => it.includes(former))) {
-    const [name = '', priority, dependency = ''] = line.split('|');
-    const wanted = dependency.replace(former, `afterok:${now}(`).replaceAll(/\(\w+\)/g, '');
-    await slurm(['scontrol', 'update', `jobid=${name}`, `dependency=${wanted}`], how);
-    // In a partition that is down `DependencyNeverSatisfied` outlasts its dependency, until a hold; see
-    // test/upstream/slurm-new-dependency-ignored.sh. Priority 0 is somebody else's hold.
-    if (priority !== '0') for (const verb of ['hold', 'release']) await slurm(['scontrol', verb, name], how);
-  }
+/** With its further parts, which have the next numbers. */
+async function copyOf(state: string, job: number): Promise<Submission | undefined> {
+  const folders = [jobFolder(state, job)];
+  while ((await readPart(jobFolder(state, job + folders.length)))?.offset === folders.length)
+    folders.push(jobFolder(state, job + folders.length));
+  const copy = await readCopy(folders);
+  return typeof copy === 'string' ? undefined : copy;
 }

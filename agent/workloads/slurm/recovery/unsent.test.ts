@@ -45,12 +45,23 @@ test('a job that its node has never seen is requeued, and keeps its own rule for
     'update jobid=12 requeue=1',
     'requeue incomplete 12',
     'update jobid=12 requeue=0',
+    'update jobid=12 starttime=now',
   ]);
 });
 
 test('of an array only the task is requeued, although it has the number of the array', async () => {
   assert.deepEqual(await changes(['15|15_9|993|node2|1|1|N/A|'], [['15'], ['15']]), [
     'requeue incomplete 15_9',
+    'update jobid=15_9 starttime=now',
+  ]);
+});
+
+test('a heterogeneous job is requeued as a whole', async () => {
+  const parts = ['21|21+0|993|node2|1|1|0|', '22|21+1|993|node2|1|1|1|'];
+  const all = ['21', '22'];
+  assert.deepEqual(await changes(parts, [all, all]), [
+    'requeue incomplete 21',
+    'update jobid=21 starttime=now',
   ]);
 });
 
@@ -74,9 +85,10 @@ test('a node can have only its own batch jobs requeued, and none that this contr
 test('a launch that slurmctld dropped to try settings that it then refused is requeued', async () => {
   assert.deepEqual(await changes(['23|23|1001|node2|1|1|N/A|'], [['23'], ['23']], 1_002_000), [
     'requeue incomplete 23',
+    'update jobid=23 starttime=now',
   ]);
 });
 
 test('a node that misses one question gets it again', async () => {
-  assert.equal((await changes([PLAIN], [undefined, ['12'], ['12']])).length, 3);
+  assert.equal((await changes([PLAIN], [undefined, ['12'], ['12']])).length, 4);
 });

@@ -11,6 +11,7 @@ import type { Ask } from '../departed.ts';
 import { jobNumbers, UNSEEN_HERE } from '../jobs-here.ts';
 import { configFile, slurm } from '../programs.ts';
 import { askPatiently } from './nodes.ts';
+import { requeue, startSoon } from './requeue.ts';
 import { insisting } from './retry.ts';
 
 /** `squeue --Format` for {@link launchesIn}. */
@@ -62,15 +63,10 @@ export async function requeueUnsent(
   await time.pause(SLOW_MS, signal);
   if (signal.aborted) return;
   const insist = insisting(ask, signal);
-  for (const { name, mayRequeue } of (await look()).filter(({ job }) => first.has(job))) {
-    try {
-      if (!mayRequeue) await insist('scontrol', 'update', `jobid=${name}`, 'requeue=1');
-      // `incomplete`: not if it has ended meanwhile.
-      await insist('scontrol', 'requeue', 'incomplete', name);
-    } finally {
-      if (!mayRequeue) await insist('scontrol', 'update', `jobid=${name}`, 'requeue=0');
-    }
-  }
+  const dropped = (await look()).filter(({ job }) => first.has(job));
+  for (const { name, mayRequeue } of dropped) await requeue(name, mayRequeue, insist);
+  const names = dropped.map(({ name }) => name);
+  await startSoon(names, ask, time, signal);
 }
 
 /** Launches from before the last stop of slurmctld that their node has certainly not seen. Later ones are SLURM's matter. */
@@ -95,11 +91,19 @@ async function unsent(
   return (await Promise.all(unseen)).flat();
 }
 
-/** Of batch jobs, without heterogeneous ones: only their first part has a script. */
+/** Of batch jobs. Only the first part of a heterogeneous one has a script, and its number means all parts. */
 function launchesIn(shown: string): readonly Launch[] {
   return shown.split('\n').flatMap((line) => {
     const [job = '', name = '', startS, node = '', requeue, isBatch, part] = line.split('|');
-    if (Number(isBatch) === 0 || part !== 'N/A') return [];
-    return [{ job, name, atMs: Number(startS) * 1_000, node, mayRequeue: requeue === '1' }];
+    if (Number(isBatch) === 0 || (part !== 'N/A' && part !== '0')) return [];
+    return [
+      {
+        job,
+        name: part === '0' ? job : name,
+        atMs: Number(startS) * 1_000,
+        node,
+        mayRequeue: requeue === '1',
+      },
+    ];
   });
 }

@@ -8,6 +8,8 @@ import { clusterNameOf } from '../cluster-name.ts';
 import { CGROUP_CONF, GPUS_FILE, JOB_LOGINS, JOB_SCRATCH, PRIVACY, renderSlurmConf } from '../config.ts';
 import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
+import { RECEIPT_BYTES, RECEIPTS } from '../receipts/receipt.ts';
+import { AGAIN } from '../submission.ts';
 import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
 import {
   type Additions,
@@ -24,6 +26,7 @@ import { mailWish } from './mail.ts';
 import { misunderstood, reconfigure } from './reconfigure.ts';
 
 const CLI_FILTER = 'workloads/slurm/cli_filter.lua.in';
+const RECEIPT = 'workloads/slurm/receipts/receipt.lua.in';
 const SCRATCH = 'workloads/slurm/job-scratch.sh';
 /** Beside the state of slurmctld, so that it follows the controller. */
 const TAKEN = 'settings.json';
@@ -33,6 +36,8 @@ interface Start {
   /** Partitions take jobs, and start none. */
   readonly closed: boolean;
   readonly firstJob: number | undefined;
+  /** The scheduler does not run at all. */
+  readonly isFrozen?: boolean;
 }
 
 /** slurm.conf on the node that holds the controller. An operator's mistake never keeps the queue from running. */
@@ -82,7 +87,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const { paths } = context;
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
-      await files.writeVolatile(path.join(folder, 'cli_filter.lua'), embeddedScript(CLI_FILTER), 0o640);
+      await files.writeVolatile(path.join(folder, 'cli_filter.lua'), cliFilter(), 0o640);
       await files.writeVolatile(path.join(folder, JOB_SCRATCH), embeddedScript(SCRATCH), 0o640);
       await files.writeVolatile(path.join(folder, 'cgroup.conf'), CGROUP_CONF, 0o640);
       // Every slurmd gets this line, and reads the file of its own machine.
@@ -140,6 +145,14 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
     conditions: () => refused.map(conditionOf),
     triedAtMs: () => triedAtMs,
   };
+}
+
+function cliFilter(): string {
+  const receipt = embeddedScript(RECEIPT)
+    .replace('@FOLDER@', RECEIPTS)
+    .replace('@BYTES@', String(RECEIPT_BYTES))
+    .replace('@AGAIN@', AGAIN);
+  return `${embeddedScript(CLI_FILTER)}\n${receipt}`;
 }
 
 function isSame(one: Additions, other: Additions | undefined): boolean {

@@ -2,7 +2,7 @@ import * as path from 'node:path';
 import { DEFAULT_SETTINGS, type Settings } from '../../../base/config/settings.ts';
 import { embeddedScript, files } from '../../../base/host.ts';
 import { ownJobCount, USER_JOBS } from '../config.ts';
-import { JOB_SUBMIT_PLUGIN } from '../submission.ts';
+import { jobSubmitPlugin } from '../submission.ts';
 
 const USER_LIMITS = 'workloads/slurm/user-limits.lua.in';
 const LIMIT = 64 * 1024;
@@ -17,7 +17,7 @@ export async function writeLiveFiles(
   const limits = embeddedScript(USER_LIMITS)
     .replace('@JOBS@', String(jobs))
     .replace('@MIB@', String(mebibytes));
-  const texts = { 'mail.json': JSON.stringify(mail), 'job_submit.lua': limits + JOB_SUBMIT_PLUGIN };
+  const texts = { 'mail.json': JSON.stringify(mail), 'job_submit.lua': limits + jobSubmitPlugin(folder) };
   for (const [name, text] of Object.entries(texts)) {
     const file = path.join(folder, name);
     const found = await files.readLimited(file, LIMIT);
