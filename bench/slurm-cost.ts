@@ -77,9 +77,10 @@ async function setIdle(machines: readonly DockerMachine[], value: 0 | 1): Promis
 }
 
 async function submissions(on: DockerMachine): Promise<Pick<Figures, 'p50Ms' | 'p99Ms'>> {
-  // In one shell, so that starting a program in a container is not measured.
-  const loop = `for i in $(seq ${SUBMISSIONS}); do a=$(date +%s%N)
-    sbatch --parsable --hold --output=/dev/null --mem=10 --wrap=true >/dev/null; echo $(($(date +%s%N) - a)); done`;
+  // In one shell, so that starting a program in a container is not measured. The receipt of a file costs more.
+  const loop = `printf '#!/bin/sh\\n' >/tmp/job.sh
+    for i in $(seq ${SUBMISSIONS / 2}); do for job in --wrap=true /tmp/job.sh; do a=$(date +%s%N)
+    sbatch --parsable --hold --output=/dev/null --mem=10 $job >/dev/null; echo $(($(date +%s%N) - a)); done; done`;
   const times = (await on.must(['bash', '-c', loop], LONG))
     .trim()
     .split('\n')

@@ -8,6 +8,9 @@ const CONFIG = '/run/clusteros/slurm';
 const COPY = '/run/bench-slurm';
 const ADDRESS = '10.42.255.2/32';
 const UNIT = 'bench-slurmctld';
+/** Where sbatch finds it. A plain SLURM keeps no receipts, which are the end of that file. */
+const FILTER = '/var/spool/slurmd/conf-cache/cli_filter.lua';
+const WITHOUT_RECEIPTS = `sed -i '/^-- Receipts:/,$d' ${FILTER} ${COPY}/cli_filter.lua`;
 /** Agents that have just started have more to do than later. */
 const SETTLED_MS = 30_000;
 const SOON = { deadlineMs: 900_000, everyMs: 100 };
@@ -25,12 +28,14 @@ export async function plainly<T>(
   await stopAgent(holder);
   await holder.must(['ip', 'address', 'replace', ADDRESS, 'dev', 'wg0']);
   try {
+    await holder.must(['sh', '-c', WITHOUT_RECEIPTS]);
     await startPlain(holder);
     return await work();
   } finally {
     await holder.must(['systemctl', 'stop', UNIT]);
     await holder.must(['ip', 'address', 'delete', ADDRESS, 'dev', 'wg0']);
     await holder.must(['rm', '-rf', COPY]);
+    await holder.must(['sh', '-c', `cat ${CONFIG}/cli_filter.lua >${FILTER}`]);
     await Promise.all(running.map((machine) => machine.startAgent()));
     await eventually('the role is back', () => queueOn(holder), SOON);
     await clock.pause(SETTLED_MS);
