@@ -1,10 +1,10 @@
 /**
  * `npm run bench:boot -- [IMAGE|COMMIT...]`: the first boot of today's image, from power on to `ready` and to the end of a
- * job, beside those of other images or of earlier commits. They take turns, so that all see the same load; the processor
- * time of the emulator hardly depends on it.
+ * job, beside those of other images or of earlier commits. They boot at once if each has a processor, and otherwise take
+ * turns, so that all see the same load; the processor time of the emulator hardly depends on it.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { loadavg, tmpdir } from 'node:os';
+import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import * as path from 'node:path';
 import type * as Images from '../test/images.ts';
 import { testImage } from '../test/images.ts';
@@ -25,23 +25,22 @@ try {
 
 async function bench(others: readonly string[]): Promise<void> {
   await using made = new AsyncDisposableStack();
-  const images = [];
+  const images: string[] = [];
   for (const other of others)
     images.push(existsSync(other) ? path.resolve(other) : await imageOf(other, made));
   images.push((await testImage('debian-13')).image);
   const boots = images.map((): FirstBoot[] => []);
   for (let round = 0; round < ROUNDS; round++) {
-    for (const [index, image] of images.entries()) {
+    const boot = async (image: string, index: number) => {
       const work = path.join(folder, `${round}-${index}`);
       mkdirSync(work, { mode: 0o700 });
       const figures = await firstBoot(image, work);
       boots[index]?.push(figures);
-      say(
-        `${others[index] ?? 'today'}: ${Object.entries(figures)
-          .map(([what, seconds]) => `${what} ${seconds.toFixed(1)}`)
-          .join(', ')}`,
-      );
-    }
+      const words = Object.entries(figures).map(([what, seconds]) => `${what} ${seconds.toFixed(1)}`);
+      say(`${others[index] ?? 'today'}: ${words.join(', ')}`);
+    };
+    if (images.length <= availableParallelism()) await Promise.all(images.map(boot));
+    else for (const [index, image] of images.entries()) await boot(image, index);
   }
   const of = (index: number, what: keyof FirstBoot) => median((boots[index] ?? []).map((boot) => boot[what]));
   const rows = [...others, 'today'].map((name, index) => [

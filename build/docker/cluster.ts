@@ -1,7 +1,15 @@
 /** The quick cluster as the engine has it: found by labels, brought up, taken away. */
 import { OperatorError } from '../errors.ts';
 import { clock } from '../host.ts';
-import { type AgentStatus, agentStatus, lacking, lackingPods, lackOf } from './agents.ts';
+import {
+  type AgentStatus,
+  agentStatus,
+  freshIn,
+  lacking,
+  lackingPods,
+  lackOf,
+  PRINT_STATUS,
+} from './agents.ts';
 import { networkArgv, runArgv } from './argv.ts';
 import type { Engine } from './engine.ts';
 import { type Made, withKept } from './existing.ts';
@@ -194,8 +202,12 @@ export async function waitUntilWhole(
   { limitMs, signal, onState }: WaitOptions,
 ): Promise<void> {
   const deadline = clock.monotonicMs() + limitMs;
+  let nodes = await listNodes(engine, cluster.name);
+  let late: RunningNode | undefined = nodes[0];
   for (;;) {
-    const nodes = await listNodes(engine, cluster.name);
+    const untilMs = Math.min(deadline, clock.monotonicMs() + ALL_MS);
+    if (late !== undefined) await watchNode(engine, late, { size: nodes.length, untilMs, signal });
+    nodes = await listNodes(engine, cluster.name);
     const ended = nodes.find(({ state }) => state === 'exited' || state === 'dead');
     if (ended !== undefined) throw await nodeEnded(engine, cluster.name, ended);
     const agents = await askAll(engine, nodes);
@@ -214,14 +226,32 @@ export async function waitUntilWhole(
         fix,
       });
     }
-    const late = nodes.find(({ name }) => lackOf(name, agents.get(name) ?? '', nodes.length));
-    const untilMs = Math.min(deadline, clock.monotonicMs() + ALL_MS);
-    await clock.pause(late?.state === 'running' ? ONE_MS : 1000, signal);
-    while (late?.state === 'running' && clock.monotonicMs() < untilMs) {
-      const agent = await agentStatus(engine, late.container);
-      if (typeof agent === 'string' || lackOf(late.name, agent, nodes.length) === undefined) break;
-      await clock.pause(ONE_MS, signal);
-    }
+    late = nodes.find(({ name }) => lackOf(name, agents.get(name) ?? '', nodes.length));
+    await clock.pause(late === undefined ? 1000 : ONE_MS, signal);
+  }
+}
+
+/** Until what this node has written is whole, its container has ended, or the time is over. */
+async function watchNode(
+  engine: Engine,
+  { name, container }: RunningNode,
+  {
+    size,
+    untilMs,
+    signal,
+  }: { readonly size: number; readonly untilMs: number; readonly signal: AbortSignal },
+): Promise<void> {
+  while (clock.monotonicMs() < untilMs) {
+    // All are asked next, which reports a node that does not answer.
+    const { stdout } = await engine
+      .try(['exec', container, ...PRINT_STATUS], { timeoutMs: ALL_MS })
+      .catch((error: unknown) => {
+        if (error instanceof OperatorError && error.code === 'command.timeout') return { stdout: '' };
+        throw error;
+      });
+    const agent = freshIn(stdout);
+    if (stdout === '' || (agent !== undefined && lackOf(name, agent, size) === undefined)) return;
+    await clock.pause(ONE_MS, signal);
   }
 }
 
