@@ -45,13 +45,12 @@ test('each pass queries the known voters, and only them once they answer', () =>
   assert.deepEqual(otherEndpoints(inputs, known, 'u', 0), voters.map(url));
 });
 
-test('200 nodes without a vote start at each of five voters, and a voter keeps the order', () => {
+test('200 nodes without a vote start at each of five voters, and a voter at its own', () => {
   const members = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name }));
   const urls = members.map(({ name }) => `https://${name}:7374`);
-  const orders = Array.from({ length: 200 }, (_, index) =>
-    reachable(urls, { self: `node${index}` }, members),
-  );
+  const orders = Array.from({ length: 200 }, (_, index) => reachable(urls, { self: `node${index}` }));
   for (const order of orders) assert.deepEqual(order.toSorted(), urls);
   for (const url of urls) assert.ok(orders.filter(([first]) => first === url).length >= 25, url);
-  for (const { name } of members) assert.deepEqual(reachable(urls, { self: name }, members), urls);
+  for (const { name } of members)
+    assert.equal(reachable(urls, { self: name, mesh: { address: name } })[0], `https://${name}:7374`);
 });

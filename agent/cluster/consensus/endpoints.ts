@@ -66,16 +66,15 @@ export function addressesIn(mesh: MemberInputs['mesh']): (card: Card) => string 
 }
 
 /**
- * The endpoints as this node reaches them. Each node that is no member starts at another one, so that the voters share
- * the watches. Pure.
+ * The endpoints as this node reaches them. A voter starts at its own, which lives as long as it does. Each other node starts
+ * at another one, so that the voters share the watches. Pure.
  */
 export function reachable(
   endpoints: readonly string[],
-  { self, isRelayed }: Pick<MemberInputs, 'self' | 'isRelayed'>,
-  members: readonly Pick<EtcdMember, 'name'>[],
+  { self, isRelayed, mesh }: Pick<MemberInputs, 'self' | 'isRelayed' | 'mesh'>,
 ): readonly string[] {
-  if (!isRelayed && members.some(({ name }) => name === self)) return endpoints;
   const urls = isRelayed ? endpoints.map((url) => url.replace(/:\d+$/, `:${RELAY_PORT}`)) : endpoints;
-  const first = hash('sha256', self, 'buffer').readUInt16BE() % urls.length;
+  const own = isRelayed ? -1 : urls.findIndex((url) => url.startsWith(`https://${mesh?.address}:`));
+  const first = own >= 0 ? own : hash('sha256', self, 'buffer').readUInt16BE() % urls.length;
   return [...urls.slice(first), ...urls.slice(0, first)];
 }

@@ -123,7 +123,7 @@ export function whomToAsk(
   const remembered = look.members ?? look.remembered;
   const others = otherEndpoints(inputs, remembered, genesis?.uuid, looksInVain);
   if (inputs.isRelayed || (look.members !== undefined && unit.state !== 'running'))
-    return { local: undefined, endpoints: reachable(others, inputs, remembered) };
+    return { local: undefined, endpoints: reachable(others, inputs) };
   // An etcd of a cluster that this node has left answers for that cluster until its data is set aside.
   if (unit.state !== 'running' || staleData) return { local: undefined, endpoints: others };
   const votes = remembered.some(({ name, learner }) => name === self && !learner);

@@ -128,7 +128,7 @@ function consensusOf(
     leader: quorum ? leader : undefined,
     voters: names(false),
     learners: names(true),
-    endpoints: clusterId === undefined ? [] : reachable(endpointsOf(known), inputs, known),
+    endpoints: clusterId === undefined ? [] : reachable(endpointsOf(known), inputs),
     ...(inputs.isRelayed && { isRelayed: true }),
     ...(joining.length > 0 && { joining }),
     tls,
