@@ -63,15 +63,16 @@ interface PassFacts {
   readonly applied: boolean;
   readonly tls: Consensus['tls'];
   readonly snapshot: SnapshotState;
+  readonly databaseBytes?: number | undefined;
 }
 
 /** What the other controllers and the operator learn. Pure. */
 export function outcomeOf(facts: PassFacts) {
-  const { inputs, durable, observation, founding, member, tls, snapshot } = facts;
+  const { inputs, durable, observation, founding, member, snapshot } = facts;
   const { members, remembered } = member.look;
   const { peer_port: peerPort, client_port: clientPort } = inputs.settings.consensus;
   return {
-    outputs: { consensus: consensusOf(durable, member, inputs, tls, snapshot) },
+    outputs: { consensus: consensusOf(facts) },
     conditions: conditionsOf({
       ...{ durable, observation, founding, snapshot, peerPort, clientPort },
       ...{ joining: member.joining, unit: member.unit, alarms: member.alarms },
@@ -99,16 +100,10 @@ export function isCalm({
 }
 
 /** What the other controllers learn. Pure. */
-function consensusOf(
-  durable: Durable,
-  seen: MemberView,
-  inputs: Inputs,
-  tls: Consensus['tls'],
-  snapshot: SnapshotState,
-): Consensus {
+function consensusOf({ durable, member: seen, inputs, tls, snapshot, databaseBytes }: PassFacts): Consensus {
   const { genesis, confirmed = false, clusterId } = durable;
   if (genesis === undefined) return NO_CLUSTER;
-  const { members, remembered, status, leader } = seen.look;
+  const { members, remembered, leader } = seen.look;
   const known = members ?? remembered;
   const own = known.find(({ name }) => name === inputs.self);
   const joining = known.flatMap(({ name, peerUrls: [url = ''] }) => (name === '' && idAt(inputs, url)) || []);
@@ -132,7 +127,7 @@ function consensusOf(
     ...(inputs.isRelayed && { isRelayed: true }),
     ...(joining.length > 0 && { joining }),
     tls,
-    databaseBytes: status?.dbSize,
+    databaseBytes,
     quotaBytes: QUOTA_BYTES,
     alarms: seen.alarms,
     ...(seen.timers === undefined ? {} : { timers: seen.timers }),

@@ -20,6 +20,7 @@ import { createFounding, type Founding } from '../genesis/founding.ts';
 import { createObserver, type Observation } from '../genesis/observation.ts';
 import { createAnnouncer } from './announce.ts';
 import { setAside } from './data.ts';
+import { createShownSize } from './database-size.ts';
 import { type Inputs, observationInputs } from './inputs.ts';
 import { createMember, type Member, type MemberView } from './member.ts';
 import { renameMissing } from './missing.ts';
@@ -65,6 +66,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
   let last: MemberView | undefined;
   let place: SurveyAnswer['place'] = 'none';
   let steppedMs = Number.NEGATIVE_INFINITY;
+  const shownSize = createShownSize();
   const announce = createAnnouncer(channel);
   const observation = () =>
     observer.look({ ...observationInputs(inputs), nowMs: clock.monotonicMs(), evicted });
@@ -121,6 +123,7 @@ export async function beginLife(deps: LifeDeps, identity: Identity, first: Input
         ...{ ...facts, inputs, observation: seen, founding: found },
         tls: member.etcd.tls,
         snapshot: member.snapshots.state(),
+        databaseBytes: shownSize(last.look.status?.dbSize, nowMs),
       });
       place = outcome.outputs.consensus.place;
       const endedMs = clock.monotonicMs();
