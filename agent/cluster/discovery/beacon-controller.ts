@@ -60,6 +60,8 @@ export function beaconController(deps: BeaconDeps): Controller {
   const shownTable = lastResult(tableOf);
   let speakers: Speakers | undefined;
 
+  const judge = createJudge(instance);
+
   const note = (contact: Contact) => {
     if (isRepeated(table, contact)) return;
     table = noteContact(table, contact);
@@ -67,8 +69,7 @@ export function beaconController(deps: BeaconDeps): Controller {
   };
   /** @returns whether it came from another node of our cluster */
   const onBeacon = (bytes: Buffer, address: string, link: string | undefined): boolean => {
-    const ours = keys.map(({ beacon }) => beacon);
-    const { hint, refused, beacon } = judgeBeacon(bytes, ours, instance);
+    const { hint, refused, beacon } = judge(bytes.toString('latin1'), keys);
     if (hint) deps.addressesHeard?.note({ address, port: hint.peerPort, fingerprint: hint.fingerprint });
     if (refused) refusals.record(address, refused.code, refused.reason);
     if (beacon === undefined) return false;
@@ -140,6 +141,14 @@ export function beaconController(deps: BeaconDeps): Controller {
       speakers = undefined;
     },
   };
+}
+
+/** Most beacons come twice, by mDNS and by broadcast: the second is not verified again. */
+function createJudge(instance: string) {
+  return lastResult((bytes: string, keys: readonly DiscoveryKey[]) => {
+    const ours = keys.map(({ beacon }) => beacon);
+    return judgeBeacon(Buffer.from(bytes, 'latin1'), ours, instance);
+  });
 }
 
 function livingAmong(members: readonly Member[], self: string): Living {
