@@ -2,6 +2,7 @@ import { VOLUME } from '../../base/config/home.ts';
 import { type Labels, unmet } from '../../base/config/labels.ts';
 import { STORAGE, STORAGE_HOMES } from '../../base/config/storage.ts';
 import type { WorkloadSettings } from '../../base/config/workloads.ts';
+import { lastResult } from '../../base/last-result.ts';
 import { nodeLabels } from '../../cluster/registry/node-labels.ts';
 import type { Registry } from '../../cluster/registry/registry.ts';
 import type { Obstacle } from '../../runtime/contract/workload.ts';
@@ -110,7 +111,15 @@ export function findServer(
 export function nodesIn(
   registry: Registry | undefined,
   fabric: Readonly<Record<string, string>> = {},
-): KnownNode[] {
+): readonly KnownNode[] {
+  const nodes = registeredIn(registry);
+  return Object.keys(fabric).length === 0
+    ? nodes
+    : nodes.map((node) => ({ ...node, fabric: fabric[node.id] }));
+}
+
+/** Every node asks several times in each pass. */
+const registeredIn = lastResult((registry: Registry | undefined): readonly KnownNode[] => {
   const names = new Map(Object.entries(registry?.names ?? {}).map(([name, id]) => [id, name]));
   const addresses = new Map(Object.entries(registry?.addresses ?? {}).map(([ip, id]) => [id, ip]));
   return [...nodeLabels(registry)].map(([id, labels]) => ({
@@ -118,9 +127,9 @@ export function nodesIn(
     labels,
     name: names.get(id),
     address: addresses.get(id),
-    fabric: fabric[id],
+    fabric: undefined,
   }));
-}
+});
 
 /** Pure. */
 export function bindsStorage(plan: HomePlan): boolean {
