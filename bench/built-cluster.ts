@@ -17,8 +17,12 @@ export async function builtAgent(sources: string, made: AsyncDisposableStack) {
   return {
     program,
     /** Hosts in namespaces, as one settled cluster. */
-    async form(hosts: number): Promise<Rig.NamespaceCluster> {
-      const cluster = await createNamespaceCluster({ hosts, seed: { key: newKey() }, program });
+    async form(hosts: number, nodeYaml?: string): Promise<Rig.NamespaceCluster> {
+      const cluster = await createNamespaceCluster({
+        hosts,
+        seed: { key: newKey(), ...(nodeYaml && { nodeYaml }) },
+        program,
+      });
       made.defer(() => cluster.dispose());
       await formCluster(cluster.machines);
       return cluster;

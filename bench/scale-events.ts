@@ -7,9 +7,9 @@ import { eventually } from '../test/cluster/waits.ts';
 import { median } from './figures.ts';
 import { type NodeUsage, type Spent, spentDuring, usageOf } from './node-usage.ts';
 
-/** The mean of the clients of etcd, which most nodes of a large cluster are. */
+/** Of the median client of etcd, which most nodes of a large cluster are. A mean would follow the holder of the page. */
 export interface Cost extends Omit<Spent, 'ms' | 'begun'> {
-  /** The mean of the voters. */
+  /** Of the median voter. */
   readonly voterMs: number;
   /** Of the whole cluster. */
   readonly etcdWrites: number;
@@ -103,14 +103,12 @@ async function measure(machines: readonly HostMachine[], act: () => Promise<unkn
     await act();
     etcdWrites = (await revisionAt(voter, url)) - before;
   });
-  const mean = (figure: keyof Spent, ofVoters = false) => {
-    const some = spent.filter((_, at) => votes[at] === ofVoters);
-    return some.reduce((sum, it) => sum + it[figure], 0) / some.length;
-  };
+  const middle = (figure: keyof Spent, ofVoters = false) =>
+    median(spent.filter((_, at) => votes[at] === ofVoters).map((it) => it[figure]));
   const cost = each((figure) =>
-    figure === 'etcdWrites' ? etcdWrites : figure === 'voterMs' ? mean('agentMs', true) : mean(figure),
+    figure === 'etcdWrites' ? etcdWrites : figure === 'voterMs' ? middle('agentMs', true) : middle(figure),
   );
-  return { spent, cost, seconds: mean('ms') / 1_000 };
+  return { spent, cost, seconds: middle('ms') / 1_000 };
 }
 
 function each(of: (figure: keyof Cost) => number): Cost {

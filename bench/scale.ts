@@ -26,8 +26,10 @@ import {
 } from './scale-events.ts';
 
 const FEW = 5;
-/** The timers of a new cluster settle within this time. */
-const CALM_MS = 20_000;
+/** An agent does more in its first minute, and then releases the memory of its start. */
+const CALM_MS = 65_000;
+/** Timers that adapt to this machine's load would change the beats of the page, which every node hears, with the size. */
+const NODE_YAML = 'consensus: { timers: normal }';
 /** Five nodes that started together do their work of each minute together; many do it at any time. */
 const IDLE_MS = { few: 60_000, between: 15_000, many: 30_000 };
 const AIMS = { idleShare: 1 / 3, idleGrowth: 1.2, joinGrowth: 1.5 };
@@ -59,10 +61,10 @@ made.defer(allowManyNeighbours());
 const agents = [{ name: 'now', ...(await builtAgent(ROOT, made)) }];
 if (commit !== undefined)
   agents.push({ name: commit, ...(await builtAgent(await sourcesOf(commit, made), made)) });
-const clusters = await Promise.all(
-  agents.map(async ({ name, form }) => ({ name, cluster: await form(FEW) })),
-);
-await clock.pause(CALM_MS);
+const [clusters] = await Promise.all([
+  Promise.all(agents.map(async ({ name, form }) => ({ name, cluster: await form(FEW, NODE_YAML) }))),
+  clock.pause(CALM_MS),
+]);
 const few = await Promise.all(clusters.map(({ cluster }) => measureIdle(cluster, IDLE_MS.few)));
 const runs: Run[] = [];
 for (const [at, { name, cluster }] of clusters.entries()) {
@@ -109,7 +111,7 @@ function report(): string {
   const event = (title: string, until: string, of: (size: Size) => EventCost | undefined) =>
     table([head(title), ...rows(`ms until ${until}`, 0, (it) => of(it)?.ms), ...costs(of)]);
   const idle = table([
-    head('idle, in each second'),
+    head('idle at normal timers, in each second'),
     ...rows('CPU of the median agent, %', 2, idleCpu),
     ...rows('RSS of the median agent, MiB', 1, (it) => medianOf(it.idle.usages).agentRssMiB),
     ...costs((it) => it.idle.perSecond),
