@@ -30,7 +30,7 @@ import {
 export type { RunningNode };
 
 const AT_ONCE = 5;
-/** Each question starts processes, and starting nodes need the processors: all are asked rarely, one that is late often. */
+/** Each question starts processes, and starting nodes need the processors: ask all rarely, and one that is late often. */
 const [ALL_MS, ONE_MS] = [5_000, 400];
 
 /** The containers of a cluster, by number. */
@@ -242,7 +242,7 @@ async function watchNode(
   }: { readonly size: number; readonly untilMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   while (clock.monotonicMs() < untilMs) {
-    // All are asked next, which reports a node that does not answer.
+    // The question to all nodes follows, and reports one that does not answer.
     const { stdout } = await engine
       .try(['exec', container, ...PRINT_STATUS], { timeoutMs: ALL_MS })
       .catch((error: unknown) => {

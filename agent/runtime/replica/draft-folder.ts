@@ -7,7 +7,7 @@ const NOTHING = new Uint8Array();
 export type Chunks = AsyncIterable<readonly [digest: string, bytes: Buffer]>;
 
 /** A folder in which a state is put together. It remembers what it holds, so that a second state costs only what differs. */
-export interface DraftFolder {
+interface DraftFolder {
   /** One call at a time. All in it is for its owner alone. */
   fill(tree: Tree, chunks: Chunks, signal: AbortSignal): Promise<void>;
   /** Give all in it the modes of the state. It is no draft any more. */

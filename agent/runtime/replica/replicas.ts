@@ -19,7 +19,7 @@ import { connectTo, eligibleFor, recoveriesIn, serveCopies } from './peers.ts';
 import { epochFrom } from './position.ts';
 import { replicaConditions, replicaState } from './report.ts';
 import { type Begin, restore } from './restore.ts';
-import { roleFolder } from './role-folder.ts';
+import { type RoleFolder, roleFolder } from './role-folder.ts';
 import type { Store } from './store.ts';
 import { createStores, notesFolder, type Stores } from './stores.ts';
 
@@ -88,22 +88,7 @@ function createKeeper(
   };
 
   return {
-    async expect() {
-      try {
-        await needRoom(paths.state);
-        const store = await storeOf(role.name);
-        const [newest] = store.generations();
-        if (newest === undefined) return;
-        const tree = await store.tree(newest.at);
-        await folder.draft(tree, store.chunks(newest.at, tree));
-        log.info("a role's holder is late: prepared its state", {
-          role: role.name,
-          generation: newest.generation,
-        });
-      } catch (error) {
-        log.info("a role's state was not prepared", { role: role.name, reason: textOf(error) });
-      }
-    },
+    expect: () => draftNewest({ paths, log, folder, storeOf }, role.name),
     async restore(fence, signal, isInUse) {
       await needRoom(paths.state);
       const epoch = epochFrom(fence, recoveriesIn(get));
@@ -154,4 +139,21 @@ function createKeeper(
     state: () => holder && replicaState(holder.state(), ownId(), begun?.begin.restored.reason),
     conditions: () => (holder ? replicaConditions(role.name, holder.state(), eligible(), nameOf) : []),
   };
+}
+
+async function draftNewest(
+  deps: Pick<ReplicasDeps, 'paths' | 'log'> & Pick<Stores, 'storeOf'> & { readonly folder: RoleFolder },
+  role: string,
+): Promise<void> {
+  try {
+    await needRoom(deps.paths.state);
+    const store = await deps.storeOf(role);
+    const [newest] = store.generations();
+    if (newest === undefined) return;
+    const tree = await store.tree(newest.at);
+    await deps.folder.draft(tree, store.chunks(newest.at, tree));
+    deps.log.info("a role's holder is late: prepared its state", { role, generation: newest.generation });
+  } catch (error) {
+    deps.log.info("a role's state was not prepared", { role, reason: textOf(error) });
+  }
 }

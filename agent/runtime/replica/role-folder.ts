@@ -16,7 +16,7 @@ interface RoleFolderDeps {
   readonly noteFile: string;
 }
 
-interface RoleFolder extends Folder {
+export interface RoleFolder extends Folder {
   /** Put a state together beside the folder, so that `replace` has little left to do. */
   draft(tree: Tree, chunks: Chunks): Promise<void>;
 }

@@ -132,19 +132,12 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
       overdue.setNext(may === true && waitMs === 0 && former !== now.me);
       const decision = planRole(
         {
-          me: now.me,
-          may,
-          quorum: now.quorum,
+          ...{ me: now.me, may, quorum: now.quorum, observation, timing },
           roleHold: roleHold.state,
-          observation,
           fence: roleHold.fence,
           move: move && { to: move.to, revision: move.revision, isAccepted: move.answer === 'ready' },
           turnMs: waitMs,
-          backoffUntilMs,
-          lastFault,
-          lastTryMs,
-          restUntilMs,
-          timing,
+          ...{ backoffUntilMs, lastFault, lastTryMs, restUntilMs },
         },
         nowMs,
       );
