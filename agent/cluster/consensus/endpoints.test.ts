@@ -54,3 +54,13 @@ test('200 nodes without a vote start at each of five voters, and a voter at its 
   for (const { name } of members)
     assert.equal(reachable(urls, { self: name, mesh: { address: name } })[0], `https://${name}:7374`);
 });
+
+test('a restarted node asks its last voters first, and still comes to all other nodes', () => {
+  const asked = new Set<string>();
+  for (let look = 1; look <= 14; look += 1) {
+    const now = otherEndpoints(inputs, [], 'u', look, ['n40', 'n41', 'n42', 'n43', 'n44']);
+    assert.deepEqual(now.slice(0, 5), [40, 41, 42, 43, 44].map(url));
+    for (const endpoint of now) asked.add(endpoint);
+  }
+  assert.equal(asked.size, NODES);
+});

@@ -13,12 +13,14 @@ export const ASKED_AT_ONCE = 8;
  * nodes vote, so each unsuccessful pass continues where the last one ended. Pure.
  *
  * @param looksInVain 0 while a majority answers
+ * @param lastVoters ids, from the disk: an agent that has just started knows no members
  */
 export function otherEndpoints(
   { cards, mesh, present, self }: Pick<MemberInputs, 'cards' | 'mesh' | 'present' | 'self'>,
   members: readonly EtcdMember[],
   uuid: string | undefined,
   looksInVain: number,
+  lastVoters: readonly string[] = [],
 ): string[] {
   const voters = endpointsOf(members.filter(({ name }) => name !== self));
   if (looksInVain === 0 && voters.length > 0) return voters.slice(0, ASKED_AT_ONCE);
@@ -29,7 +31,8 @@ export function otherEndpoints(
     .map(({ card }) => ({ url: clientUrlOf(addressOf(card), card.ports.etcd), card }));
   // It is the only member of a new cluster.
   const founder = carriers.filter(({ card }) => card.genesis?.founder === card.id && isHere.has(card.id));
-  const known = voters.length > 0 ? voters.slice(0, ASKED_AT_ONCE - 1) : founder.map(({ url }) => url);
+  const likely = new Set([...carriers.filter(({ card }) => lastVoters.includes(card.id)), ...founder]);
+  const known = (voters.length > 0 ? voters : [...likely].map(({ url }) => url)).slice(0, ASKED_AT_ONCE - 1);
   const strangers = carriers
     .map(({ url }) => url)
     .filter((url) => !voters.includes(url) && !known.includes(url));

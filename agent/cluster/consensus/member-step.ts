@@ -116,12 +116,12 @@ export function beginPass(before: MemberState, durable: Durable): MemberState {
 export function whomToAsk(
   { look, looksInVain }: MemberState,
   inputs: MemberInputs,
-  { genesis, staleData }: Durable,
+  { genesis, staleData, voters }: Durable,
   unit: UnitState,
 ): { readonly local: string | undefined; readonly endpoints: readonly string[] } {
   const { self } = inputs;
   const remembered = look.members ?? look.remembered;
-  const others = otherEndpoints(inputs, remembered, genesis?.uuid, looksInVain);
+  const others = otherEndpoints(inputs, remembered, genesis?.uuid, looksInVain, voters);
   if (inputs.isRelayed || (look.members !== undefined && unit.state !== 'running'))
     return { local: undefined, endpoints: reachable(others, inputs) };
   // An etcd of a cluster that this node has left answers for that cluster until its data is set aside.
