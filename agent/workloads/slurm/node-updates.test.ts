@@ -23,3 +23,14 @@ test('the model of the processor is a feature that a constraint can name', () =>
   assert.equal(of('Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz'), 'clusteros,cpu=intel-xeon-e5-2680-v4');
   assert.equal(of('AMD EPYC 7763 64-Core Processor'), 'clusteros,cpu=amd-epyc-7763');
 });
+
+test('a node that has just registered makes the controller save it, and later changes nothing', async () => {
+  const updates = async (isNew) => {
+    const said = [];
+    const state = { ...stateOf('NodeName=n1 State=IDLE'), features: 'clusteros' };
+    const node = { name: 'n1', state, isNew, features: 'clusteros', context: { isDraining: () => false } };
+    await followNode(async (...argv) => void said.push(argv.at(-1)), node);
+    return said;
+  };
+  assert.deepEqual([await updates(true), await updates(false)], [['activefeatures=clusteros'], []]);
+});

@@ -37,7 +37,8 @@ export async function followNode(
   else if (context.isDraining() && !isDrained) await update('state=drain', `reason=${SHUTS_DOWN}`);
   const isBack = isDrained && (state.reason?.startsWith(SHUTS_DOWN) || (isNew && state.reason === LEFT));
   if (!context.isDraining() && (isBack || isWholeAgain(state, room))) await update('state=resume');
-  if (state.features !== features)
+  // slurmctld saves its nodes after an update, but not after a registration: its successor would not know this one.
+  if (isNew || state.features !== features)
     await update(`availablefeatures=${features}`, `activefeatures=${features}`);
 }
 
