@@ -19,6 +19,8 @@ export interface Dialogue {
 
 const END = '.';
 const LONGEST_LINE = 64 * 1024;
+/** Of one answer. Further lines are dropped: the program may be a user's. */
+const MOST_LINES = 100;
 
 /** To start a program from a process as large as this one costs more processor time than most programs need. */
 export function createDialogue(argv: readonly [string, ...string[]]): Dialogue {
@@ -69,7 +71,10 @@ export function createDialogue(argv: readonly [string, ...string[]]): Dialogue {
           end();
           fail(timedOut(argv, timeoutMs, lines.join('\n')));
         }, timeoutMs);
-        hear = (said) => (said === END ? settle(() => resolve(lines)) : void lines.push(said));
+        hear = (said) => {
+          if (said === END) settle(() => resolve(lines));
+          else if (lines.length < MOST_LINES) lines.push(said);
+        };
         fail = (error) => settle(() => reject(error));
         child ??= start();
         child.stdin.write(`${line}\n`);

@@ -22,6 +22,7 @@ export interface Entry {
   readonly kind: 'file' | 'folder' | 'other';
   readonly size: number;
   readonly uid: number;
+  readonly gid: number;
   /** Changes whenever the entry was written or replaced. */
   readonly mark: string;
 }
@@ -113,6 +114,7 @@ export async function look(file: string): Promise<Entry | undefined> {
       kind: status.isFile() ? 'file' : status.isDirectory() ? 'folder' : 'other',
       size: status.size,
       uid: status.uid,
+      gid: status.gid,
       mark: markFrom(status),
     };
   } catch (cause) {

@@ -30,6 +30,13 @@ export const SLURM_COMMANDS: CommandSet = {
       examples: ['sudo node-agent slurm resume node-3'],
       load: async () => (await import('./cli/queue.ts')).slurmResume,
     },
+    {
+      name: 'slurm submit-receipts',
+      summary: 'submit jobs again after a crash of the controller, as their user; started by the agent',
+      hidden: true,
+      examples: ['sudo node-agent slurm lost'],
+      load: async () => (await import('./cli/submit-receipts.ts')).submitReceipts,
+    },
   ],
   finishWork: async (context, removal) => (await import('./cli/await-jobs.ts')).letJobsEnd(context, removal),
 };

@@ -6,17 +6,18 @@ import { clock } from '../../../base/host.ts';
 import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { NodeWorkload } from '../../../runtime/contract/workload.ts';
 import { CONTROLLER } from '../node.ts';
-import { type Outcome, submitAgain } from '../recovery/resubmit.ts';
-import { listFolder, readReceipt } from './folder.ts';
+import type { Outcome } from '../recovery/resubmit.ts';
+import { listFolder } from './folder.ts';
 import { CLAIMS_HERE, claimsQuestion, MOST_CLAIMS, SUBMIT_HERE, submitQuestion } from './messages.ts';
 import { RECEIPTS } from './receipt.ts';
+import { createSubmitter } from './submitter.ts';
 
 /** Less than the node that asks waits. */
 const BUSY_MS = 3_000;
 
 export function receiptAnswers(
   folder = RECEIPTS,
-  submit = submitAgain,
+  submit = createSubmitter(),
 ): NonNullable<NodeWorkload['answers']> {
   /** The holder sends one order at a time, and repeats it until it has the answer. */
   let last: { readonly token: string; readonly outcome: Promise<Outcome> } | undefined;
@@ -27,8 +28,7 @@ export function receiptAnswers(
     order,
   }: ReturnType<typeof submitQuestion.parse>): Promise<Outcome> => {
     const receipt = (await listFolder(folder)).receipts.find((it) => it.job === job && it.user === user);
-    const submission = receipt && (await readReceipt(folder, receipt));
-    return submission === undefined ? { reason: 'its receipt is damaged' } : submit(submission, order);
+    return receipt === undefined ? { reason: 'its receipt is damaged' } : submit(folder, receipt, order);
   };
 
   return {

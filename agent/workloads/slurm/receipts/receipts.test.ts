@@ -14,6 +14,7 @@ import { createHandOver } from './hand-over.ts';
 import { CLAIMS_HERE, SUBMIT_HERE } from './messages.ts';
 import { createOffers } from './offers.ts';
 import { submissionInReceipt } from './receipt.ts';
+import { createSubmitter } from './submitter.ts';
 
 const OWNER = { user: 7, group: 8 };
 const RANDOM = 'a'.repeat(32);
@@ -60,7 +61,9 @@ test("a node submits a receipt once for each order of the holder, as the file's 
   for (const job of [3, 7]) write(job);
   symlinkSync(`7.${RANDOM}`, path.join(folder, `8.${RANDOM}`));
   const owners: Submission['owner'][] = [];
-  const answers = receiptAnswers(folder, async ({ owner }) => ({ now: `${owners.push(owner)}` }));
+  const answers = receiptAnswers(folder, async (_folder, { user, group }) => ({
+    now: `${owners.push({ user, group })}`,
+  }));
   const ask = (kind: string, asker: string, body: unknown) => answers[kind]?.(asker, body, paths, VIEW);
   const order = (job: string, token: string, as = user) => ({
     job,
@@ -127,4 +130,21 @@ test('the holder releases a receipt only when a committed queue has its job', as
   save(102);
   assert.deepEqual(await released(), ['5', '10', '100']);
   assert.deepEqual(await released(), ['5', '10', '12', '100', '101']);
+});
+
+test('a process of the owner opens a receipt, and one that fails or lies gives a reason', async (t) => {
+  const { folder, user, group } = folderOf(t);
+  writeFileSync(path.join(folder, 'cut'), 'script=#!/bin/sh');
+  const submitBy = (argv) =>
+    createSubmitter(() => argv)(
+      folder,
+      { job: '7', user, group, name: 'cut' },
+      { controller: '', token: 'a' },
+    );
+  const main = path.join(import.meta.dirname, '../../../main.ts');
+  assert.deepEqual(await submitBy([process.execPath, main, 'slurm', 'submit-receipts']), {
+    reason: 'its receipt is damaged',
+  });
+  for (const script of ['exit 217', 'echo \'{"now":"x"}\'; echo .; cat'])
+    assert.match((await submitBy(['sh', '-c', script])).reason ?? '', /could not be submitted as its user/);
 });

@@ -69,10 +69,15 @@ export interface Lost {
 }
 
 /** sbatch parses the script, and opens the files that its options name: so it runs as the user who first ran it. */
-export async function submitAgain(first: Submission, order: Order, signal?: AbortSignal): Promise<Outcome> {
+export async function submitAgain(
+  first: Submission,
+  order: Order,
+  signal?: AbortSignal,
+  as = asUser,
+): Promise<Outcome> {
   const { owner, umask, parts, script, args } = order.change ? renumbered(first, order.change) : first;
   const options = parts.flatMap((part, at) => (at === 0 ? part : [':', ...part]));
-  const { argv, input } = asUser({
+  const { argv, input } = as({
     ...owner,
     // A job has the umask of its sbatch, whatever its environment says.
     umask,

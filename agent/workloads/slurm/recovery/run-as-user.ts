@@ -18,6 +18,8 @@ export interface UserRun {
   readonly limitSeconds: number;
 }
 
+const PERL = ['/usr/bin/perl', '-'] as const;
+
 /** Perl is essential on every base, and sets an environment without naming it in arguments. Its data follows it. */
 const LAUNCHER = String.raw`binmode STDIN; $/ = "\0"; $SIG{PIPE} = sub {};
 sub words { my $count = <STDIN>; map { chomp(my $word = <STDIN>); $word } 1 .. 0 + $count }
@@ -30,8 +32,23 @@ exit($? & 127 ? 128 + ($? & 127) : $? >> 8);
 __END__
 `;
 
+interface Command {
+  readonly argv: readonly [string, ...string[]];
+  readonly input: Buffer;
+}
+
 /** The command that the agent runs, and its standard input. Exit code and output are those of the program. */
-export function asUser(run: UserRun): { argv: readonly [string, ...string[]]; input: Buffer } {
+export function asUser(run: UserRun): Command {
+  return { argv: [...unitFor(run), ...PERL], input: inputOf(run) };
+}
+
+/** The same for a process that is the user's already. timeout(1) kills all that the program has started. */
+export function asSelf(run: UserRun): Command {
+  return { argv: ['/usr/bin/timeout', '--signal=KILL', `${run.limitSeconds}`, ...PERL], input: inputOf(run) };
+}
+
+/** The words before a program that is to run as a user, with the standard input and output of the caller. */
+export function unitFor(run: Pick<UserRun, 'user' | 'group' | 'limitSeconds'>): [string, ...string[]] {
   const properties = [
     `RuntimeMaxSec=${run.limitSeconds}`,
     'KillSignal=SIGKILL',
@@ -39,15 +56,16 @@ export function asUser(run: UserRun): { argv: readonly [string, ...string[]]; in
     // The user's LD_LIBRARY_PATH may name a home directory whose server has died with the controller.
     'ProtectHome=yes',
   ];
+  return [
+    '/usr/bin/systemd-run',
+    ...['--quiet', '--pipe', '--wait', '--collect', '--description=Cluster-OS job submission'],
+    ...[`--uid=${run.user}`, `--gid=${run.group}`],
+    ...properties.map((property) => `--property=${property}`),
+    '--',
+  ];
+}
+
+function inputOf(run: UserRun): Buffer {
   const lists = [[run.umask], run.environment, run.argv].flatMap((words) => [words.length, ...words]);
-  return {
-    argv: [
-      '/usr/bin/systemd-run',
-      ...['--quiet', '--pipe', '--wait', '--collect', '--description=Cluster-OS job submission'],
-      ...[`--uid=${run.user}`, `--gid=${run.group}`],
-      ...properties.map((property) => `--property=${property}`),
-      ...['--', '/usr/bin/perl', '-'],
-    ],
-    input: Buffer.concat([Buffer.from(LAUNCHER + lists.map((word) => `${word}\0`).join('')), run.input]),
-  };
+  return Buffer.concat([Buffer.from(LAUNCHER + lists.map((word) => `${word}\0`).join('')), run.input]);
 }
