@@ -2,6 +2,7 @@
  * The options of sbatch, kept in the job's own environment: SLURM writes a job's script and environment to its state
  * folder before sbatch returns, so that these two files are enough to submit the job again. Pure.
  */
+import { wordsIn } from './raw-text.ts';
 
 const VARIABLE = 'CLUSTEROS_SUBMISSION';
 /** Starts the value of that variable on its way to the plugin; the folder of the first submission follows. */
@@ -182,7 +183,7 @@ export interface Part extends Omit<Submission, 'owner' | 'parts' | 'script'> {
  * @returns undefined when it was submitted without our plugin
  */
 export function partIn(file: Buffer): Part | undefined {
-  const environment = file.subarray(4).toString('utf8').split('\0').filter(Boolean);
+  const environment = wordsIn(file.subarray(4)).filter(Boolean);
   const own = environment.find((line) => line.startsWith(`${VARIABLE}=`));
   if (own === undefined) return undefined;
   const said = new URLSearchParams(own.slice(VARIABLE.length + 1).replaceAll('+', '%2B'));

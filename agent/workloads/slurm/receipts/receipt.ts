@@ -1,5 +1,6 @@
 /** What receipt.lua.in writes when the controller has accepted a job. Its user controls every byte of it. Pure. */
 import * as path from 'node:path';
+import { textOf, wordsIn } from '../raw-text.ts';
 import type { Submission } from '../submission.ts';
 
 /** A file system of its own (image-layers/slurm/): users cannot fill a disk there, nor move another user's file into it. */
@@ -27,7 +28,7 @@ export function submissionInReceipt(bytes: Buffer, owner: Submission['owner']): 
     fields.flatMap((it) =>
       it.startsWith(`${name}=`) ? [Buffer.from(it.slice(name.length + 1), 'latin1')] : [],
     );
-  const texts = (name: string) => all(name).map(String);
+  const texts = (name: string) => all(name).map(textOf);
   const one = (name: string): string | undefined => texts(name)[0];
   const [script] = all('script');
   if (script === undefined && one('wrap') === undefined) return undefined;
@@ -37,7 +38,7 @@ export function submissionInReceipt(bytes: Buffer, owner: Submission['owner']): 
     `--chdir=${one('chdir') ?? '/'}`,
     ...(one('job-name') === undefined ? [`--job-name=${name}`] : []),
   ];
-  const environment = bytes.toString('utf8', end + 2).split('\0');
+  const environment = wordsIn(bytes.subarray(end + 2));
   return {
     owner,
     name,

@@ -177,3 +177,10 @@ test("the name and the folder of a job are not read as fields of SLURM's log", (
     assert.equal(endedIn(odd)[0].name, array === '' ? '31' : '30_2');
   }
 });
+
+test('a job that failed without a node was refused, and one that failed on a node was not', () => {
+  const line = (nodes) =>
+    `JobId=7 Name=a JobState=FAILED EndTime=2026-01-01T00:00:00 NodeList=${nodes} NodeCnt=0 ExitCode=1:0\n`;
+  const refused = ['(null)', '', 'n1'].map((nodes) => endedIn(line(nodes))[0]?.isRefused);
+  assert.deepEqual(refused, [true, true, undefined]);
+});

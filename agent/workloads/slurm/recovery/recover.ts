@@ -94,10 +94,13 @@ async function restoreJobs(step: Step): Promise<void> {
   const state = stateFolder(context);
   const { from = firstJob, takenAt } = crash;
   const queued = new Set((await readQueue(ask)).flatMap(({ job, array }) => [job, array]));
-  const logged = new Set((await readEnded(state)).map(({ job }) => job));
+  const ended = await readEnded(state);
+  const logged = new Set(ended.map(({ job }) => job));
+  const refused = new Set(ended.filter(({ isRefused }) => isRefused).map(({ job }) => job));
   const isLost = ({ job }: { job: string }) =>
     !queued.has(job) && (Number(job) < from ? !logged.has(job) : Number(job) < firstJob);
-  const { copies, damaged } = await copiesOf((await scriptsAside(state)).filter(isLost), signal);
+  const scripts = (await scriptsAside(state)).filter((it) => isLost(it) && !refused.has(it.job));
+  const { copies, damaged } = await copiesOf(scripts, signal);
   const receipts = (await askForReceipts(step.asking, step.onNodes.keepReceipts, from)).filter(isLost);
   const records = await submitUnderOwnNumbers(waysToSubmit(copies, receipts), context, ask);
   await step.configuration.write(context, { closed: true, firstJob });

@@ -2,6 +2,7 @@
  * Runs a program as a user, in a transient unit: the agent cannot change its own user. Whatever the user wrote travels
  * on standard input, so that neither systemd nor the journal nor the list of processes gets any of it. Pure.
  */
+import { bytesOf } from '../raw-text.ts';
 
 export interface UserRun {
   readonly user: number;
@@ -67,5 +68,5 @@ export function unitFor(run: Pick<UserRun, 'user' | 'group' | 'limitSeconds'>): 
 
 function inputOf(run: UserRun): Buffer {
   const lists = [[run.umask], run.environment, run.argv].flatMap((words) => [words.length, ...words]);
-  return Buffer.concat([Buffer.from(LAUNCHER + lists.map((word) => `${word}\0`).join('')), run.input]);
+  return Buffer.concat([bytesOf(LAUNCHER + lists.map((word) => `${word}\0`).join('')), run.input]);
 }
