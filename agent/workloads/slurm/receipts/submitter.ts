@@ -12,7 +12,7 @@ import type { Receipt } from './folder.ts';
 const USED_MS = 20_000;
 const FAILED = { reason: 'its receipt could not be submitted as its user' };
 
-export type Submitter = (folder: string, receipt: Receipt, order: Order) => Promise<Outcome>;
+type Submitter = (folder: string, receipt: Receipt, order: Order) => Promise<Outcome>;
 
 /** @param commandFor the words that start the process for an owner */
 export function createSubmitter(commandFor = asOwner): Submitter {
