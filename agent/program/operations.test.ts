@@ -201,14 +201,17 @@ test('an unsigned mesh key gets no copy of the new key', async (t) => {
   );
 });
 
-test('a rotation revokes all enrolment tokens in its first transaction, and counts them', async (t) => {
+test('a rotation revokes and counts all enrolment tokens in the transaction that begins it', async (t) => {
   const { get, post, etcd } = station(t);
   const { token } = await post('tokens', { ttlSeconds: 3600, uses: 2 });
   await post('tokens', { ttlSeconds: 3600, uses: 1 });
   const before = etcd.transactions.length;
   const { note } = await post('rotate-key');
   assert.match(note ?? '', /^Revoked enrolment tokens: 2\.$/m);
-  assert.equal(etcd.transactions.length - before, 1);
+  const writing = (key) =>
+    etcd.transactions.slice(before).filter(({ success }) => success.some((op) => op.key === key));
+  assert.equal(writing(KEYS.rotation).length, 1);
+  assert.deepEqual(writing(KEYS.token('')), writing(KEYS.rotation));
   assert.deepEqual(await get('tokens'), { tokens: [] });
   assert.ok(!etcd.keys().some((key) => key.includes(token.split('.')[0] ?? '')));
 });

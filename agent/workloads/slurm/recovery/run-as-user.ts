@@ -45,7 +45,7 @@ export function asUser(run: UserRun): Command {
 
 /** The same for a process that is the user's already. timeout(1) kills all that the program has started. */
 export function asSelf(run: UserRun): Command {
-  return { argv: ['/usr/bin/timeout', '--signal=KILL', `${run.limitSeconds}`, ...PERL], input: inputOf(run) };
+  return { argv: ['/usr/bin/timeout', '-s', 'KILL', `${run.limitSeconds}`, ...PERL], input: inputOf(run) };
 }
 
 /** The words before a program that is to run as a user, with the standard input and output of the caller. */
