@@ -7,6 +7,7 @@ import { type Lost, submitAgain, WAS } from './resubmit.ts';
 import { type Script, scriptsIn } from './scripts.ts';
 
 const FILE_BYTES = 16 * 1024 * 1024;
+const INHERITED = ['--mem=', '--time=', '--exclude=', '--nice=', '--comment=', '--hold'];
 
 export async function readPart(folder: string): Promise<Part | undefined> {
   const environment = (await files.readLimited(path.join(folder, 'environment'), FILE_BYTES))?.bytes;
@@ -25,7 +26,16 @@ export async function readCopy([folder = '', ...others]: readonly string[]): Pro
   // The plugin of an older agent has kept no options of further parts.
   if (offset !== undefined && (parts.length === 1 || parts.some((part) => part.length === 0)))
     return 'a heterogeneous job, of which only the first part was saved: submit it again';
-  return { ...rest, owner, parts, script: script.subarray(0, -1) };
+  return { ...rest, owner, parts: withoutInherited(parts), script: script.subarray(0, -1) };
+}
+
+/**
+ * On its command line, sbatch applies these options of a later part to the first one too. So if the first part lacks one,
+ * it was in the script, which still has it.
+ */
+function withoutInherited(parts: Submission['parts']): Submission['parts'] {
+  const lacking = INHERITED.filter((name) => !parts[0]?.some((option) => option.startsWith(name)));
+  return parts.map((part) => part.filter((option) => !lacking.some((name) => option.startsWith(name))));
 }
 
 /**
