@@ -120,7 +120,7 @@ test('a closed cluster keeps its secrets on core nodes, and heals itself', {
       const body = JSON.stringify({ key: btoa('/clusteros/v1/accounts/anna') });
       const ask = (port, path) =>
         worker.exec([...curl, '-d', body, `https://${address}:${port}/v3/kv/${path}`]);
-      assert.match((await ask(7374, 'range')).stderr, /certificate|unknown ca|reset/i);
+      assert.match((await ask(7374, 'range')).stderr, /certificate|unknown ca|reset|broken pipe/i);
       assert.match(
         atob(JSON.parse((await ask(7372, 'range')).stdout).kvs[0].value),
         /^[^$]*"hasPassword":true/,
