@@ -160,7 +160,8 @@ test('a closed cluster keeps its secrets on core nodes, and heals itself', {
     });
 
     await step(t, 'a voter with the label core=no hands its place to a worker', async () => {
-      await agent(voters[1], 'label', voters[0].name, 'core=no');
+      // The wiped node's former identity has the same name.
+      await agent(voters[1], 'label', (await voters[0].agentStatus()).id, 'core=no');
       await isWorker(voters[0]);
       await isCore(worker);
       ({
