@@ -77,6 +77,17 @@ function begin(
   return { told, lines, stop, until };
 }
 
+function quietCluster(): ClusterPart {
+  return {
+    takeFacts: () => {},
+    settings: () => NO_SETTINGS,
+    conditions: () => [],
+    view: () => viewOf(sampleSnapshot(), 0, new Date(0)),
+    api: {},
+    done: Promise.resolve(),
+  };
+}
+
 /** The console follows the status within moments. */
 async function shows({ paths }: Sandbox, pattern: RegExp): Promise<void> {
   let last = '';
@@ -136,14 +147,7 @@ test('a node without a seed waits for a key, says where to put it, and is ready 
 
 test('the console of a node in a cluster shows the cluster, its quorum and its members', async (t) => {
   const sandbox = makeSandbox(t);
-  begin(t, sandbox, { CLUSTER_AUTH_KEY: KEY }, [], {
-    takeFacts: () => {},
-    settings: () => NO_SETTINGS,
-    conditions: () => [],
-    view: () => viewOf(sampleSnapshot(), 0, new Date(0)),
-    api: {},
-    done: Promise.resolve(),
-  });
+  begin(t, sandbox, { CLUSTER_AUTH_KEY: KEY }, [], quietCluster());
   await shows(sandbox, /cluster {2}clusteros 0f8fad5b[\s\S]*quorum {3}yes[\s\S]*members {2}3 of 4 alive/);
 });
 
@@ -186,6 +190,27 @@ test('a later seed with another key is refused with its reason, and the node sta
     }
     await delay(100, undefined, { signal: t.signal });
   }
+});
+
+test('a seed that appears unnoticed is in the second status after it, however busy the cluster is', async (t) => {
+  const sandbox = makeSandbox(t);
+  const agent = begin(t, sandbox, { CLUSTER_AUTH_KEY: KEY }, [], {
+    ...quietCluster(),
+    follow: ({ conditions }) => {
+      const busy = setInterval(conditions, 10);
+      t.after(() => clearInterval(busy));
+    },
+  });
+  await agent.until('ready');
+  await shows(sandbox, /quorum/);
+  sandbox.put('volume/clusteros/node.yaml', 'name: gamma\n');
+  renameSync(`${sandbox.folder}/volume`, sandbox.paths.seed);
+  const written = () => readFileSync(sandbox.paths.lastStatus, 'utf8');
+  for (const _pass of [1, 2]) {
+    const before = written();
+    while (written() === before) await delay(5, undefined, { signal: t.signal });
+  }
+  assert.equal(JSON.parse(written()).status.name, 'gamma');
 });
 
 test('bad settings leave the agent up and misconfigured, with the line, until they are corrected', async (t) => {

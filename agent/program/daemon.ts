@@ -7,6 +7,7 @@ import type { ServiceManager } from '../base/systemd.ts';
 import { VERSION } from '../base/version.ts';
 import { createBell } from '../cluster/engine/bell.ts';
 import { AGAIN } from '../cluster/engine/controller.ts';
+import { createTurns } from '../cluster/engine/serial-queue.ts';
 import { serveApi } from '../interface/api/server.ts';
 import { type ClusterView, statusDocument } from '../interface/api/view.ts';
 import { shortHash } from '../node/identity/identity.ts';
@@ -91,25 +92,24 @@ export async function runDaemon({
     view: news(statusBell.change),
   });
   const inputs = createInputs(paths, environment, log, () => clock.afterIfRunning(SETTLE_MS, inputBell.ring));
-  const passedMs = { inputs: clock.monotonicMs(), status: clock.monotonicMs() };
-  const lastPassMs = () => Math.min(passedMs.inputs, passedMs.status);
+  let passedMs = clock.monotonicMs();
   let stopWatchdog: (() => void) | undefined;
 
-  async function readInputs(): Promise<void> {
-    inputBell.reset();
-    const before = facts;
-    facts = await inputs.read(cluster?.settings());
-    if (facts !== before) {
+  const turns = createTurns();
+  const readInputs = () =>
+    turns.exclusive(async () => {
+      inputBell.reset();
+      const before = facts;
+      facts = await inputs.read(cluster?.settings());
+      if (facts === before) return;
       cluster?.takeFacts(facts);
       news(statusBell.ring)();
-    }
-    passedMs.inputs = clock.monotonicMs();
-  }
+    });
 
   async function followInputs(): Promise<void> {
     for (;;) {
-      await inputBell.wait(inputs.pauseMs(status.state === 'ready'));
-      if (stop.aborted) return inputs.close();
+      await inputBell.wait(inputs.pauseMs());
+      if (stop.aborted) return;
       await readInputs();
     }
   }
@@ -120,6 +120,8 @@ export async function runDaemon({
     let announced: string | undefined;
     let restMs = 0;
     while (!stop.aborted) {
+      // A mount causes no notification. And a rollout takes its seed away when the status was written twice.
+      await readInputs();
       statusBell.reset();
       if (hasNews || announced === undefined || status.state !== 'ready' || !(await publisher.confirm())) {
         hasNews = false;
@@ -132,7 +134,7 @@ export async function runDaemon({
           void tell(...(stopWatchdog === undefined ? ['READY=1'] : []), `STATUS=${line}`).then((heard) => {
             if (!heard) announced = undefined;
             // The first notification arms the watchdog, which would kill a slow start.
-            else if (!stop.aborted) stopWatchdog ??= feedWatchdog(manager, lastPassMs, tell, log);
+            else if (!stop.aborted) stopWatchdog ??= feedWatchdog(manager, () => passedMs, tell, log);
           });
           announced = line;
         }
@@ -140,13 +142,14 @@ export async function runDaemon({
         restMs = REST_MS + REST_OF_A_NODE_MS * (document.members?.length ?? 0);
         await clock.pause(SETTLE_MS, stop);
       }
-      passedMs.status = clock.monotonicMs();
+      passedMs = clock.monotonicMs();
       await statusBell.wait(status.state === 'ready' ? READY_MS : WAITING_MS, restMs);
     }
   }
 
   await readInputs();
   await Promise.all([followInputs(), followStatus()]);
+  inputs.close();
   stopWatchdog?.();
   stopReleasing();
   await end({ stop, log, tell }, async () => {

@@ -13,17 +13,15 @@ import { conditionsOf, stateOf } from '../node/status/status.ts';
 interface Inputs {
   /** Apply what is offered. @returns the same object while nothing has changed */
   read(revision: Revision | undefined): Promise<Facts>;
-  /** Until the next look, unless a change is reported before. */
-  pauseMs(isReady: boolean): number;
+  /** Until the next look, if that cannot wait for the next status. */
+  pauseMs(): number | undefined;
   close(): void;
 }
 
-/** A mount causes no notification, nor does the state folder: it is written too often to be watched. */
-const [READY_MS, WAITING_MS] = [5_000, 2_000];
 /** At a first boot the seed is mounted beside the start of the agent, and all else waits for its key. */
 const [KEYLESS_MS, BOOT_MS] = [250, 30_000];
 
-/** @param changed a file of the operator or of the seed may have changed */
+/** @param changed a file of the operator or of the seed may have changed; the state folder is written too often to be watched */
 export function createInputs(paths: Paths, environment: Environment, log: Log, changed: () => void): Inputs {
   const startedMs = clock.monotonicMs();
   const watch = folderWatch.watchFolders(changed, changed);
@@ -48,10 +46,9 @@ export function createInputs(paths: Paths, environment: Environment, log: Log, c
       if (facts.settings.settings) log.setLevel(facts.settings.settings.log.level);
       return facts;
     },
-    pauseMs(isReady) {
-      if (isReady) return READY_MS;
+    pauseMs() {
       const isKeyless = facts?.key === undefined && !isBroken;
-      return isKeyless && clock.monotonicMs() - startedMs < BOOT_MS ? KEYLESS_MS : WAITING_MS;
+      return isKeyless && clock.monotonicMs() - startedMs < BOOT_MS ? KEYLESS_MS : undefined;
     },
     close: watch.close,
   };
