@@ -7,7 +7,13 @@ command -v node-agent >/dev/null || exit 127
 run=/run/clusteros
 seed=$run/seed
 status=$run/status.json
-[ -e "$status" ] || { echo 'node-agent does not run' >&2; exit 1; }
+# A machine that has just started lets us in before its agent is up.
+left=120
+until [ -e "$status" ]; do
+  left=$((left - 1))
+  [ "$left" -gt 0 ] || { echo 'node-agent does not run: see systemctl status node-agent' >&2; exit 1; }
+  sleep 0.5
+done
 # Another rollout may be giving it another seed.
 exec 9>"$run/rollout.lock"
 flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }
