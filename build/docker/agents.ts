@@ -60,7 +60,7 @@ const ANSWER_LIMIT_MS = 20_000;
 /** What the agent last wrote, see agent/interface/api/last-known.ts, and ms since boot. */
 export const PRINT_STATUS = ['cat', '/run/clusteros/status.json', '/proc/uptime'];
 const writtenSchema = z.looseObject({ atMs: z.number(), status: statusSchema });
-/** An agent that is well writes it every two to four seconds. */
+/** An agent that is well writes it every two to five seconds. */
 const FRESH_MS = 10_000;
 
 /**
@@ -68,21 +68,23 @@ const FRESH_MS = 10_000;
  * `node-agent` takes half a second of a processor, which nodes that are coming up need for themselves.
  */
 export async function agentStatus(engine: Engine, container: string): Promise<AgentStatus | string> {
-  try {
-    return await askAgent(engine, container);
-  } catch (error) {
-    if (!(error instanceof OperatorError && error.code === 'command.timeout')) throw error;
-    return `its agent did not answer within ${ANSWER_LIMIT_MS / 1_000} s`;
-  }
-}
-
-async function askAgent(engine: Engine, container: string): Promise<AgentStatus | string> {
-  const written = await engine.try(['exec', container, ...PRINT_STATUS], { timeoutMs: ANSWER_LIMIT_MS });
+  const late = `its agent did not answer within ${ANSWER_LIMIT_MS / 1_000} s`;
+  const written = await inTime(engine, container, PRINT_STATUS, ANSWER_LIMIT_MS);
+  if (written === undefined) return late;
   const fresh = freshIn(written.stdout);
   if (fresh !== undefined) return fresh;
-  const argv = ['exec', container, 'node-agent', 'status', '--json'];
-  const { exitCode, stdout, stderr } = await engine.try(argv, { timeoutMs: ANSWER_LIMIT_MS });
-  return statusOrReason(exitCode, stdout, stderr);
+  const asked = await inTime(engine, container, ['node-agent', 'status', '--json'], ANSWER_LIMIT_MS);
+  return asked === undefined ? late : statusOrReason(asked.exitCode, asked.stdout, asked.stderr);
+}
+
+/** Run a program in a container. @returns undefined when it takes too long */
+export async function inTime(engine: Engine, container: string, argv: readonly string[], timeoutMs: number) {
+  try {
+    return await engine.try(['exec', container, ...argv], { timeoutMs });
+  } catch (error) {
+    if (error instanceof OperatorError && error.code === 'command.timeout') return undefined;
+    throw error;
+  }
 }
 
 /** The status in what {@link PRINT_STATUS} prints, unless it is old. Pure. */

@@ -5,6 +5,7 @@ import {
   type AgentStatus,
   agentStatus,
   freshIn,
+  inTime,
   lacking,
   lackingPods,
   lackOf,
@@ -243,12 +244,7 @@ async function watchNode(
 ): Promise<void> {
   while (clock.monotonicMs() < untilMs) {
     // The question to all nodes follows, and reports one that does not answer.
-    const { stdout } = await engine
-      .try(['exec', container, ...PRINT_STATUS], { timeoutMs: ALL_MS })
-      .catch((error: unknown) => {
-        if (error instanceof OperatorError && error.code === 'command.timeout') return { stdout: '' };
-        throw error;
-      });
+    const { stdout = '' } = (await inTime(engine, container, PRINT_STATUS, ALL_MS)) ?? {};
     const agent = freshIn(stdout);
     if (stdout === '' || (agent !== undefined && lackOf(name, agent, size) === undefined)) return;
     await clock.pause(ONE_MS, signal);
