@@ -30,6 +30,7 @@ import { createMesh } from '../cluster/mesh/mesh.ts';
 import { createClusterClient } from '../cluster/registry/client.ts';
 import { createRegistry } from '../cluster/registry/controller.ts';
 import { createKeep } from '../cluster/registry/keep.ts';
+import { createSharedWatch } from '../cluster/registry/shared-watch.ts';
 import { createClusterSettings } from '../cluster/settings/controller.ts';
 import { createTime } from '../cluster/time/controller.ts';
 import { createClocks } from '../cluster/timers/clocks.ts';
@@ -161,12 +162,11 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
   const nodeWorkloads = installed(NODE_WORKLOADS);
   // Also those that this image lacks: the asker would wait for a node that does not answer.
   const ask = askNodes(discovery.channel, store, NODE_WORKLOADS, paths);
+  const roleCallMs = () => (store.get('timers')?.leaseSeconds ?? pace().leaseSeconds) * 1_000 * ROLE_CALL;
+  const sharedWatch = createSharedWatch();
   const roles = createRoles({
     states,
-    client: createClusterClient(
-      ofRoles,
-      () => (store.get('timers')?.leaseSeconds ?? pace().leaseSeconds) * 1_000 * ROLE_CALL,
-    ),
+    client: { ...createClusterClient(ofRoles, roleCallMs), watch: sharedWatch.watch },
     units,
     addresses: {
       hold: mesh.holdAddress,
@@ -267,7 +267,7 @@ export async function startCluster(inputs: ClusterInputs): Promise<ClusterPart> 
     createClocks(client),
     createTime({ paths, isHalted: () => halted() !== undefined }),
     consensus.controller,
-    createRegistry({ client, log }),
+    createRegistry({ client, log, shared: sharedWatch }),
     shared.controller,
     createCore({ ...context, etcd: client, keys, events, states, workloads: installed(WORKLOADS) }),
     createRelay(WORKLOADS),

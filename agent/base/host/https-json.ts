@@ -5,7 +5,7 @@ import { createSplitter } from './line-splitter.ts';
 
 /**
  * HTTPS with client certificates: one JSON document sent, one received, or a stream of lines. One pool of
- * connections per origin; idle ones are closed after 20 s.
+ * connections per origin; idle ones are closed after 70 s.
  */
 export interface Origin {
   /**
@@ -59,7 +59,8 @@ interface LinesOptions {
 }
 
 const CONNECTIONS = 16;
-const IDLE_MS = 20_000;
+/** A calm node asks some servers once a minute, and a handshake costs several requests. */
+const IDLE_MS = 70_000;
 /** Of a stream, held for a slow reader before the connection is paused. */
 const HELD_BYTES = 256 * 1024;
 

@@ -14,12 +14,14 @@ import { type Absences, absencesOf, lostForGood } from './absence.ts';
 import { type Desired, type Plan, planClaims, transactionsOf } from './claims.ts';
 import { createMirror, type Mirror } from './mirror.ts';
 import { registryOf } from './reduce.ts';
+import type { SharedWatch } from './shared-watch.ts';
 import { planSweep } from './sweep.ts';
 
 interface RegistryDeps {
   /** Of the whole cluster, see `createClusterClient`. */
   readonly client: EtcdClient;
   readonly log: Log;
+  readonly shared?: Pick<SharedWatch, 'tell'>;
 }
 
 /** A failed transaction means that our copy was old: its news come at once, else we look again after this long. */
@@ -32,7 +34,7 @@ const WRITES_APART_MS = 5_000;
  * Keeps the copy of etcd's `/clusteros/v1/`, writes this node's card and claims into it, and, beside the Raft
  * leader, removes what evicted and lost nodes left behind. While etcd cannot be reached the last copy stays.
  */
-export function createRegistry({ client, log }: RegistryDeps): Controller {
+export function createRegistry({ client, log, shared }: RegistryDeps): Controller {
   let mirror: Mirror | undefined;
   /** UUID of the cluster that the mirror follows. */
   let cluster: string | undefined;
@@ -82,7 +84,7 @@ export function createRegistry({ client, log }: RegistryDeps): Controller {
       if (consensus?.genesis !== undefined) await follow(consensus.genesis, consensus.isRelayed);
       const last = read && { outputs: { registry: read.found.registry } };
       if (consensus === undefined || consensus.endpoints.length === 0) return last ?? {};
-      mirror ??= createMirror(client, log, (isUrgent) => (isUrgent ? nudge : (changed ?? nudge))());
+      mirror ??= createMirror(client, log, (isUrgent) => (isUrgent ? nudge : (changed ?? nudge))(), shared);
       if (mirror.entries === undefined) return { ...last, againMs: AGAIN_MS };
       if (read?.version !== mirror.version) {
         read = { version: mirror.version, found: registryOf(mirror.entries.values(), read?.found.registry) };

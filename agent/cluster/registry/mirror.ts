@@ -4,6 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import { VALUE_LIMIT } from '../../base/records/records.ts';
 import type { EtcdClient, KeyValue, WatchNews } from '../etcd/types.ts';
+import type { SharedWatch } from './shared-watch.ts';
 
 /** A copy of the keys below a prefix, kept by one watch, which detects missed changes. */
 export interface Mirror {
@@ -25,6 +26,7 @@ export function createMirror(
   client: Pick<EtcdClient, 'watch'>,
   log: Pick<Log, 'error'>,
   changed: (isUrgent: boolean) => void,
+  shared?: Pick<SharedWatch, 'tell'>,
 ): Mirror {
   const stop = new AbortController();
   let entries: Map<string, KeyValue> | undefined;
@@ -33,6 +35,7 @@ export function createMirror(
   const take = (news: WatchNews) => {
     const quiet = onlyBeats(entries, news);
     entries = applyNews(entries, news);
+    shared?.tell(news, entries);
     if (quiet) return;
     version += 1;
     changed(

@@ -23,6 +23,7 @@ import { knownHostsController } from '../../../agent/cluster/mesh/known-hosts.ts
 import { createClusterClient } from '../../../agent/cluster/registry/client.ts';
 import { createRegistry } from '../../../agent/cluster/registry/controller.ts';
 import { createKeep } from '../../../agent/cluster/registry/keep.ts';
+import { createSharedWatch } from '../../../agent/cluster/registry/shared-watch.ts';
 import { createClusterSettings } from '../../../agent/cluster/settings/controller.ts';
 import { createClocks } from '../../../agent/cluster/timers/clocks.ts';
 import { createTimers } from '../../../agent/cluster/timers/controller.ts';
@@ -210,10 +211,11 @@ async function ofWholeNode(base: Base, machine: Machine): Promise<Controller[]> 
   });
   const states = createReplicas({ paths, channel, get, log, client: clientOf() });
   base.running.states = states;
+  const sharedWatch = createSharedWatch();
   const roles = createRoles({
     ...{ units, paths, log, ask, view: store, selfArgv: SELF_ARGV, roles: workloads.roles },
     states,
-    client: clientOf(stepOf(machine.timers).leaseSeconds * 150),
+    client: { ...clientOf(stepOf(machine.timers).leaseSeconds * 150), watch: sharedWatch.watch },
     addresses: { hold: wireguard.holdAddress, release: wireguard.releaseAddress, listHeld: async () => [] },
     isDraining: () => every.isDraining() || settings.isBehind(),
   });
@@ -223,7 +225,7 @@ async function ofWholeNode(base: Base, machine: Machine): Promise<Controller[]> 
     knownHostsController(paths),
     createTimers({ client, paths, log }),
     createClocks(client),
-    createRegistry({ client, log }),
+    createRegistry({ client, log, shared: sharedWatch }),
     settings.controller,
     createFirstAccounts({ etcd: client, systemAccounts: paths.systemAccounts, log }),
     ...base.accounts,
