@@ -73,6 +73,8 @@ export interface Role extends Common {
    * has no lease file, and its holder sleeps between two beats. Status shows its conditions up to 30 s later.
    */
   readonly isCalm?: boolean;
+  /** No job waits for a new holder, and every node hears each beat: automatic timers leave its lease at 10 s or more. */
+  readonly canWait?: boolean;
   /** In a new cluster it leaves the processor to the start of what runs jobs, for some seconds. */
   readonly startsLast?: boolean;
   /** A role that the settings do not ask for is neither taken nor shown. */

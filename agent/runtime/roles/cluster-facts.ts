@@ -16,6 +16,8 @@ import type { Obstacle } from '../contract/workload.ts';
 export interface ClusterFacts {
   readonly me: string;
   readonly leaseSeconds: number;
+  /** The settings name the timers or the lease. */
+  readonly isLeaseSet?: boolean;
   /** How much longer than usual the programs of roles may take. */
   readonly slack: number;
   /** `10.42.0.0/16` */
@@ -73,6 +75,7 @@ export function clusterFactsOf(view: View, resigned: Obstacle | undefined): Clus
   return {
     me: identity.id,
     leaseSeconds: timers.leaseSeconds,
+    isLeaseSet: settings.consensus.timers !== 'auto' || settings.roles.lease !== undefined,
     slack: slackOf(timers),
     range: settings.mesh.range,
     may,

@@ -67,3 +67,31 @@ test('a role that starts last waits for the workloads of a new cluster, but not 
   watch.decide({ ...facts, waiting: [] });
   assert.equal(watch.roleHold.state, 'taking');
 });
+
+test('a role that can wait keeps a lease of 10 s at fast timers, unless the settings ask for them', () => {
+  const leaseOf = (canWait: boolean, more: object) => {
+    const facts = {
+      ...{ me: ME, leaseSeconds: 4, slack: 1, range: '10.42.0.0/16', may: true, quorum: true },
+      ...{ voters: [ME], alive: [ME], versions: {}, voterVersions: [], holders: [], moves: {} },
+      ...{ workloads: DEFAULT_SETTINGS.workloads, labels: {}, running: [], waiting: [], ...more },
+    };
+    let written = '';
+    const txn = ({ success }) => {
+      written = success[0].value;
+      return new Promise(() => {});
+    };
+    const watch = createRoleWatch({
+      role: { name: 'page', placement: 'holder', canWait },
+      ...{ clusterFacts: facts, instance: ME, client: { txn }, changed: () => {}, effects: () => ({}) },
+      time: { nowMs: () => 0, pause: () => new Promise(() => {}) },
+      log: createLog({ write: () => {} }),
+    });
+    watch.see(undefined);
+    watch.decide(facts);
+    return JSON.parse(written).lease;
+  };
+  assert.equal(leaseOf(false, {}), 4);
+  assert.equal(leaseOf(true, {}), 10);
+  assert.equal(leaseOf(true, { isLeaseSet: true }), 4);
+  assert.equal(leaseOf(true, { leaseSeconds: 30 }), 30);
+});

@@ -29,7 +29,7 @@ const REQUIRED_MS = 30_000;
 
 interface RoleWatchDeps {
   readonly role: Role;
-  readonly clusterFacts: Pick<ClusterFacts, 'me' | 'leaseSeconds' | 'slack' | 'range'>;
+  readonly clusterFacts: Pick<ClusterFacts, 'me' | 'leaseSeconds' | 'isLeaseSet' | 'slack' | 'range'>;
   readonly instance: string;
   readonly client: Pick<EtcdClient, 'txn' | 'range'>;
   readonly time: Time;
@@ -155,9 +155,9 @@ export function createRoleWatch(deps: RoleWatchDeps): RoleWatch {
 }
 
 function paceOf(
-  { isCalm }: Role,
-  { leaseSeconds, slack }: Pick<ClusterFacts, 'leaseSeconds' | 'slack'>,
-  timing = timingOf(Math.max(leaseSeconds, isCalm ? CALM_LEASE_SECONDS : 0)),
+  { isCalm, canWait }: Role,
+  { leaseSeconds, isLeaseSet, slack }: Pick<ClusterFacts, 'leaseSeconds' | 'isLeaseSet' | 'slack'>,
+  timing = timingOf(Math.max(leaseSeconds, isCalm || (canWait && !isLeaseSet) ? CALM_LEASE_SECONDS : 0)),
 ): Pace {
   return { timing, slack };
 }

@@ -34,5 +34,6 @@ export const page: Role = {
   // An emulated machine with a lot to do takes more than the usual time to start a program of this size.
   startMs: 30_000,
   startsLast: true,
+  canWait: true,
   health: ({ address = '' }) => askPage(address, PAGE.port),
 };
