@@ -44,12 +44,13 @@ test('the parts of a heterogeneous job are one job, and half a script is none', 
   assert.deepEqual(typeof copy === 'string' ? copy : copy.parts, [['--ntasks=1'], ['--ntasks=2']]);
 });
 
-test("the first part of a heterogeneous job does not get the memory of another part's lines", async (t) => {
+test("the first part of a heterogeneous job does not get the memory or the output file of another part's lines", async (t) => {
   const { write } = stateOf(t);
   const partsWith = async (first) => {
-    const said = [first, 'min_mem_per_node=50&num_tasks=2'];
+    const said = [first, 'min_mem_per_node=50&num_tasks=2&std_out=b'];
     return (await readCopy(said.map((it, at) => write(9 + at, `${IDS}&${it}&het_job_offset=${at}`)))).parts;
   };
   assert.deepEqual(await partsWith('num_tasks=1'), [['--ntasks=1'], ['--ntasks=2']]);
   assert.deepEqual(await partsWith('min_mem_per_node=9'), [['--mem=9M'], ['--mem=50M', '--ntasks=2']]);
+  assert.deepEqual(await partsWith('std_out=a'), [['--output=a'], ['--ntasks=2', '--output=b']]);
 });

@@ -7,7 +7,10 @@ import { type Lost, submitAgain, WAS } from './resubmit.ts';
 import { type Script, scriptsIn } from './scripts.ts';
 
 const FILE_BYTES = 16 * 1024 * 1024;
-const INHERITED = ['--mem=', '--time=', '--exclude=', '--nice=', '--comment=', '--hold'];
+const INHERITED = [
+  ...['--mem=', '--time=', '--exclude=', '--nice=', '--comment=', '--hold'],
+  ...['--output=', '--error=', '--input='],
+];
 
 export async function readPart(folder: string): Promise<Part | undefined> {
   const environment = (await files.readLimited(path.join(folder, 'environment'), FILE_BYTES))?.bytes;
