@@ -29,6 +29,7 @@ export * as links from './host/links.ts';
 export * as logs from './host/logs.ts';
 export { machineIds } from './host/machine-ids.ts';
 export * as memory from './host/memory.ts';
+export * as memoryFolder from './host/memory-folder.ts';
 export * as multicastDns from './host/multicast-dns.ts';
 export * as netlink from './host/netlink.ts';
 export * as network from './host/network.ts';

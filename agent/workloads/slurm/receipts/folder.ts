@@ -1,6 +1,5 @@
 /** The receipts on this node. Users own the files: the agent opens none, follows no link, and enters no folder of theirs. */
-import * as path from 'node:path';
-import { files } from '../../../base/host.ts';
+import { memoryFolder } from '../../../base/host.ts';
 import type { Claim } from './messages.ts';
 import { jobOfReceipt } from './receipt.ts';
 
@@ -14,15 +13,10 @@ export interface Receipt extends Claim {
 export async function listFolder(folder: string) {
   const receipts: Receipt[] = [];
   const others: string[] = [];
-  for (const { name, kind, uid, gid } of (await files.list(folder)) ?? []) {
+  for (const { name, kind, uid, gid } of await memoryFolder.list(folder)) {
     const job = kind === 'file' ? jobOfReceipt(name) : undefined;
     if (job !== undefined) receipts.push({ job, user: uid, group: gid, name });
     else if (kind !== 'folder') others.push(name);
   }
   return { receipts: receipts.sort((a, b) => Number(a.job) - Number(b.job)), others };
-}
-
-/** A user may have put a folder in the place of a file, which stays. */
-export async function removeFiles(folder: string, names: readonly string[]): Promise<void> {
-  await Promise.allSettled(names.map((name) => files.remove(path.join(folder, name))));
 }

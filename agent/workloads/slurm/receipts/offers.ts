@@ -1,8 +1,8 @@
-import { files } from '../../../base/host.ts';
+import { files, memoryFolder } from '../../../base/host.ts';
 import type { Controller } from '../../../cluster/engine/controller.ts';
 import type { Ask } from '../../../runtime/contract/service.ts';
 import { CONTROLLER } from '../node.ts';
-import { listFolder, removeFiles } from './folder.ts';
+import { listFolder } from './folder.ts';
 import { claims, MOST_CLAIMS, OFFER } from './messages.ts';
 import { RECEIPTS } from './receipt.ts';
 
@@ -47,7 +47,7 @@ export function createOffers(ask: Ask, folder = RECEIPTS): Controller {
         for (const { job, user, name } of some)
           if (keys.has(`${job} ${user}`) || isOver(name, MOST_OFFERS)) needless.push(name);
       }
-      await removeFiles(folder, needless);
+      await memoryFolder.remove(folder, needless);
       return { againMs: BUSY_MS };
     },
   };
