@@ -14,6 +14,17 @@ export function nodesSeenIn({ get }: Pick<View, 'get'>): NodesSeen {
   return { cards: get('cards') ?? [], gossip: get('gossip') };
 }
 
+const living = new WeakMap<Gossip, ReadonlySet<string>>();
+
+/** Ids, once for each list of members: a question to each of a thousand nodes looks at them again and again. */
+export function aliveIn(gossip: Gossip | undefined): ReadonlySet<string> {
+  if (gossip === undefined) return new Set();
+  return living.getOrInsertComputed(
+    gossip,
+    ({ members }) => new Set(members.filter(({ status }) => status === 'alive').map(({ id }) => id)),
+  );
+}
+
 /** Where the agent of a node listens. @throws AgentError `node.silent` when nobody knows */
 export function targetOf({ cards, gossip }: NodesSeen, id: string): Target {
   const known = cards.find(({ card }) => card.id === id);

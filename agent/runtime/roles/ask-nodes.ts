@@ -1,6 +1,6 @@
 import { expected } from '../../base/errors.ts';
 import type { Paths } from '../../base/paths.ts';
-import { callNode } from '../../cluster/discovery/call-node.ts';
+import { aliveIn, callNode } from '../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import type { Resources } from '../../cluster/engine/resources.ts';
@@ -18,7 +18,7 @@ export function askNodes(
   for (const [kind, answer] of own) channel.handle(kind, ({ id }, body) => answer(id, body, paths, { get }));
   return async (kind, nodes, body = {}) => {
     const [cards, gossip] = [get('cards') ?? [], get('gossip')];
-    const alive = new Set(gossip?.members.filter(({ status }) => status === 'alive').map(({ id }) => id));
+    const alive = aliveIn(gossip);
     const isAsked = (id: string) => alive.has(id) && (nodes?.includes(id) ?? true);
     const others = cards.map(({ card }) => card.id).filter(isAsked);
     const answers = await Promise.all(

@@ -1,4 +1,5 @@
 import { clock } from '../../../base/host.ts';
+import { aliveIn } from '../../../cluster/discovery/call-node.ts';
 import { until } from '../../../runtime/contract/poll.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { COMPLETED_HERE, JOBS_HERE, type JobsHere, jobsHere } from '../jobs-here.ts';
@@ -30,9 +31,8 @@ export interface OnNodes {
 }
 
 /** Ids, as gossip has them; this node is one of them. */
-export function aliveNodes(view: RoleContext['view']): readonly string[] {
-  const members = view.get('gossip')?.members ?? [];
-  return members.filter(({ status }) => status === 'alive').map(({ id }) => id);
+export function aliveNodes(view: RoleContext['view']): ReadonlySet<string> {
+  return aliveIn(view.get('gossip'));
 }
 
 export interface Asking extends Pick<RoleContext, 'ask' | 'view'> {
@@ -53,7 +53,7 @@ export async function askPatiently(
   body?: unknown,
 ): Promise<unknown> {
   const endMs = clock.monotonicMs() + (recovery === undefined ? 0 : PATIENCE_MS);
-  for (let tries = 1; aliveNodes(view).includes(id); tries += 1) {
+  for (let tries = 1; aliveNodes(view).has(id); tries += 1) {
     const answer = await whileAlive(view, id, ask(kind, [id], body));
     if (answer !== undefined || (tries >= TRIES && clock.monotonicMs() >= endMs)) return answer;
     if (recovery !== undefined) await clock.pause(AGAIN_MS, recovery);
@@ -65,7 +65,7 @@ export async function askPatiently(
 /** A machine without power refuses nothing: gossip finds it dead long before the question times out. */
 async function whileAlive(view: RoleContext['view'], id: string, asked: Promise<readonly unknown[]>) {
   const answered = new AbortController();
-  const isDead = async () => !aliveNodes(view).includes(id);
+  const isDead = async () => !aliveNodes(view).has(id);
   const dead = until(isDead, Number.POSITIVE_INFINITY, answered.signal, AGAIN_MS).then(() => []);
   const [answer] = await Promise.race([asked, dead]).finally(() => answered.abort());
   return answer;
@@ -77,7 +77,7 @@ async function whileAlive(view: RoleContext['view'], id: string, asked: Promise<
  * @param period older ends do not count: the job may run again since, because its user wants it
  */
 export async function askForAllJobs(context: Asking, period: Period): Promise<OnNodes> {
-  const ids = aliveNodes(context.view);
+  const ids = [...aliveNodes(context.view)];
   const asked = [JOBS_HERE, COMPLETED_HERE].flatMap((kind) =>
     ids.map(async (id) => answerOf(await askPatiently(context, id, kind, period), id)),
   );

@@ -17,8 +17,8 @@ export async function awaitReports(view: RoleContext['view'], ask: Ask, signal: 
     const shown = await ask('scontrol', '--oneliner', 'show', 'nodes');
     if (shown === undefined) return false;
     silent = unreportedIn(shown);
-    const alive = aliveNodes(view);
-    return !allCardsOf(view).some(({ id, name }) => silent.includes(name) && alive.includes(id));
+    const [alive, names] = [aliveNodes(view), new Set(silent)];
+    return !allCardsOf(view).some(({ id, name }) => names.has(name) && alive.has(id));
   };
   await until(haveReported, REPORTS_MS, signal, AGAIN_MS);
   if (silent.length > 0) await ask('scontrol', 'update', `nodename=${silent.join()}`, 'state=NoResp');

@@ -6,6 +6,8 @@ import { createSlurmController } from '../../../../agent/workloads/slurm/control
 import { NOT_LOOKED_AT } from '../../../../agent/workloads/slurm/hardware/hardware.ts';
 import { munge } from '../../../../agent/workloads/slurm/munge/workload.ts';
 import { CONTROLLER, createSlurmNode } from '../../../../agent/workloads/slurm/node.ts';
+import { createHandOver } from '../../../../agent/workloads/slurm/receipts/hand-over.ts';
+import { withReceipts } from '../../../../agent/workloads/slurm/slurm.ts';
 import type { Machine } from '../machine.ts';
 
 /** No more than any machine has: slurmd compares. */
@@ -21,9 +23,13 @@ export function createWorkloads({ hasSlurm, tendsRarely }: Machine): {
 } {
   const roles: Role[] = [{ ...page, health: async () => true }];
   if (!hasSlurm) return { roles, everywhere: [] };
-  const slurmNode = createSlurmNode(clock.monotonicMs, undefined, async () => HARDWARE);
+  const handOver = createHandOver();
+  const slurmNode = withReceipts(
+    createSlurmNode(clock.monotonicMs, undefined, async () => HARDWARE),
+    handOver,
+  );
   return {
-    roles: [...roles, createSlurmController()],
+    roles: [...roles, createSlurmController(handOver)],
     everywhere: [
       { name: munge.name, placement: munge.placement, units: munge.units },
       tendsRarely ? tendingRarely(slurmNode) : slurmNode,
