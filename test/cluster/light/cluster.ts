@@ -94,6 +94,7 @@ export async function startLightCluster(shape: Shape): Promise<LightCluster> {
       ...common,
       number,
       isThin: number > whole,
+      takesNoRoles: nodes > whole && isInSecond(number),
       tendsRarely: number > whole && nodes > MOST_TENDED,
     })),
   );

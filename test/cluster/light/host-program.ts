@@ -1,4 +1,5 @@
 /** A process that runs light nodes. `cluster.ts` starts it, and carries its packets and its gossip. */
+import { setPriority } from 'node:os';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { createLog } from '../../../agent/base/log.ts';
 import { readVersions } from '../../../agent/cluster/discovery/versions.ts';
@@ -81,6 +82,8 @@ async function boot(machine: disks.Machine): Promise<void> {
 
 const host = {
   async install(specs: readonly disks.MachineSpec[]) {
+    // Their slurmds inherit it: real voters and controllers do not share a processor with a thousand of them.
+    if (specs.some(({ tendsRarely }) => tendsRarely)) setPriority(10);
     for (const machine of specs.map(disks.installMachine)) {
       machines.set(machine.number, machine);
       firstFacts.set(machine.number, await factsOf(machine));

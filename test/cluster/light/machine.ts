@@ -12,6 +12,8 @@ export interface MachineSpec {
   /** From 1. */
   readonly number: number;
   readonly isThin: boolean;
+  /** Its process also runs the thin nodes, and stalls for longer than a lease when they all start a program. */
+  readonly takesNoRoles: boolean;
   /** See `stand-ins/workloads.ts`. */
   readonly tendsRarely: boolean;
   /** base64 */

@@ -4,6 +4,7 @@ import type { NodeWorkload, Role } from '../../../../agent/runtime/contract/work
 import { page } from '../../../../agent/workloads/page/workload.ts';
 import { createSlurmController } from '../../../../agent/workloads/slurm/controller.ts';
 import { NOT_LOOKED_AT } from '../../../../agent/workloads/slurm/hardware/hardware.ts';
+import { createJobsHere } from '../../../../agent/workloads/slurm/jobs-here.ts';
 import { munge } from '../../../../agent/workloads/slurm/munge/workload.ts';
 import { CONTROLLER, createSlurmNode } from '../../../../agent/workloads/slurm/node.ts';
 import { createHandOver } from '../../../../agent/workloads/slurm/receipts/hand-over.ts';
@@ -13,23 +14,31 @@ import type { Machine } from '../machine.ts';
 /** No more than any machine has: slurmd compares. */
 const HARDWARE = { ...NOT_LOOKED_AT, processors: 1, memory: 1_024 };
 
+/** No job runs, and two thousand starts of journalctl would stall their process for minutes. */
+const NO_JOURNAL = { launchesHere: async () => ({ jobs: [], wholeMs: 0 }), runsHere: async () => [] };
+
 /** Two looks at SLURM. */
 const ATTENTION_MS = 18_000;
 
 /** New for each boot, since workloads keep state. */
-export function createWorkloads({ hasSlurm, tendsRarely }: Machine): {
+export function createWorkloads({ hasSlurm, tendsRarely, takesNoRoles }: Machine): {
   roles: Role[];
   everywhere: NodeWorkload[];
 } {
-  const roles: Role[] = [{ ...page, health: async () => true }];
+  const placed = (role: Role): Role => (takesNoRoles ? { ...role, isWanted: () => false } : role);
+  const roles = [placed({ ...page, health: async () => true })];
   if (!hasSlurm) return { roles, everywhere: [] };
   const handOver = createHandOver();
   const slurmNode = withReceipts(
-    createSlurmNode(clock.monotonicMs, undefined, async () => HARDWARE),
+    createSlurmNode(
+      clock.monotonicMs,
+      createJobsHere(undefined, undefined, undefined, NO_JOURNAL),
+      async () => HARDWARE,
+    ),
     handOver,
   );
   return {
-    roles: [...roles, createSlurmController(handOver)],
+    roles: [...roles, placed(createSlurmController(handOver))],
     everywhere: [
       { name: munge.name, placement: munge.placement, units: munge.units },
       tendsRarely ? tendingRarely(slurmNode) : slurmNode,
