@@ -77,7 +77,8 @@ test('a closed cluster keeps its secrets on core nodes, and heals itself', {
       await agent(worker, 'role', 'move', 'page', worker.name);
       await worker.until(
         'it has begun',
-        ({ roles }) => roles[0].replica?.copies.length === 2,
+        // Until the state changes, the former holder has it too.
+        ({ roles }) => roles[0].replica?.copies.length >= 2,
         SOON.deadlineMs,
       );
       await worker.writeFile(`${worker.paths.state}/page/state/queue`, QUEUE);
