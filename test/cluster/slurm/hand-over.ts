@@ -22,6 +22,9 @@ async function loseWorkflow(
   const holder = await holderOf(machines, ROLE);
   const [from, other] = machines.filter((machine) => machine !== holder);
   assert.ok(from && other);
+  // The jobs name this node, and in a new cluster SLURM has yet to save it.
+  const saved = `until grep -qs ${holder.name} /var/lib/clusteros/slurm/node_state; do sleep 0.2; done; sleep 1`;
+  await holder.must(['sh', '-c', saved], { timeoutMs: SOON.deadlineMs });
   await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
   await meanwhile(from);
   await stopCopying(holder);
