@@ -55,14 +55,8 @@ interface DaemonInputs {
  *
  * @throws AgentError `agent.already-running`
  */
-export async function runDaemon({
-  paths,
-  environment,
-  log,
-  manager,
-  stop,
-  cluster,
-}: DaemonInputs): Promise<void> {
+export async function runDaemon(given: DaemonInputs): Promise<void> {
+  const { paths, environment, log, manager, stop, cluster } = given;
   const startedMs = boottime.sinceBootMs();
   let facts: Facts | undefined;
   let standing: Standing | undefined;
@@ -95,9 +89,9 @@ export async function runDaemon({
   let passedMs = clock.monotonicMs();
   let stopWatchdog: (() => void) | undefined;
 
-  const turns = createTurns();
+  const { exclusive } = createTurns();
   const readInputs = () =>
-    turns.exclusive(async () => {
+    exclusive(async () => {
       inputBell.reset();
       const before = facts;
       facts = await inputs.read(cluster?.settings());
@@ -107,10 +101,9 @@ export async function runDaemon({
     });
 
   async function followInputs(): Promise<void> {
-    for (;;) {
-      await inputBell.wait(inputs.pauseMs());
-      if (stop.aborted) return;
+    while (!stop.aborted) {
       await readInputs();
+      await inputBell.wait(inputs.pauseMs());
     }
   }
 
@@ -147,7 +140,6 @@ export async function runDaemon({
     }
   }
 
-  await readInputs();
   await Promise.all([followInputs(), followStatus()]);
   inputs.close();
   stopWatchdog?.();

@@ -7,7 +7,7 @@ import { readdir } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { storageError } from './storage-error.ts';
 
-export interface Owned {
+interface Owned {
   readonly name: string;
   readonly kind: 'file' | 'folder' | 'other';
   readonly uid: number;
@@ -28,21 +28,26 @@ export async function list(folder: string): Promise<Owned[]> {
       found.push({ name, kind, uid: it.uid, gid: it.gid });
     });
   } catch (cause) {
-    if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return [];
+    if (['ENOENT', 'ENOTDIR'].includes(errnoOf(cause))) return [];
     throw storageError('file.unreadable', `cannot list ${folder}`, cause);
   }
   return found;
 }
 
-/** What cannot be removed stays, such as a folder. */
+/** A folder among them stays. @throws AgentError `file.unwritable` */
 export function remove(folder: string, names: readonly string[]): Promise<void> {
   return inSlices(names, (name) => {
     try {
       unlinkSync(`${folder}/${name}`);
-    } catch {
-      // The next list shows it.
+    } catch (cause) {
+      if (['ENOENT', 'EISDIR'].includes(errnoOf(cause))) return;
+      throw storageError('file.unwritable', `cannot remove ${name} from ${folder}`, cause);
     }
   });
+}
+
+function errnoOf(cause: unknown): string {
+  return (cause as NodeJS.ErrnoException).code ?? '';
 }
 
 async function inSlices(names: readonly string[], act: (name: string) => void): Promise<void> {
