@@ -15,6 +15,8 @@ import {
   assertCancelHolds,
   assertLateHandOver,
   assertSecondCrashLosesNothing,
+  assertUnsavedNodeGetsItsJobs,
+  assertWaitOutlastsCrash,
 } from '../cluster/slurm/hand-over.ts';
 import { type Accepted, drained, queueOn, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { upgradeSlurm } from '../cluster/slurm/newer-packages.ts';
@@ -126,6 +128,18 @@ describe('SLURM on unconfigured machines', () => {
     'a node whose agent is away during a recovery hands its jobs over when it returns',
     { skip: depth('jobs that come after a recovery', 2) },
     (t) => told(t, cluster, () => assertLateHandOver(nodes())),
+  );
+
+  test(
+    'jobs that ask for a node which the saved state lacks are put back',
+    { skip: depth('a crash after a node has joined', 1) },
+    (t) => told(t, cluster, () => assertUnsavedNodeGetsItsJobs(nodes())),
+  );
+
+  test(
+    'sbatch --wait exits with the code of a job that was put back',
+    { skip: depth('a crash while sbatch waits', 1) },
+    (t) => told(t, cluster, () => assertWaitOutlastsCrash(nodes())),
   );
 
   test(

@@ -6,6 +6,7 @@ import { makeSandbox } from '../../testing/sandbox.ts';
 import { NOT_LOOKED_AT } from './hardware/hardware.ts';
 import { createSlurmNode } from './node.ts';
 import { LEFT_BEHIND } from './recovery/uncommitted-jobs.ts';
+import { REGISTER_HERE } from './recovery/unsaved-nodes.ts';
 
 test('slurmd is queried for its jobs once for each controller, and not while it starts', async (t) => {
   let nowMs = 0;
@@ -38,6 +39,9 @@ test('slurmd is queried for its jobs once for each controller, and not while it 
   assert.equal(await look(40_000), 0, 'the signal would end it');
   assert.equal(await look(60_000), 1);
   assert.equal(await look(100_000), 1);
+  const register = (asker) => node.answers[REGISTER_HERE](asker, {}, context.paths, context.view);
+  assert.deepEqual([await register('b'), signals.length], [false, 1], 'only the holder may ask');
+  assert.deepEqual([await register('a'), signals.length], [true, 2]);
 });
 
 /** What slurmd would be started with. */

@@ -27,6 +27,7 @@ import { drainNode, followNode } from './node-updates.ts';
 import { configFolder, slurm, stateFolder } from './programs.ts';
 import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
 import { completedHere, LEFT_BEHIND, leftHere } from './recovery/uncommitted-jobs.ts';
+import { REGISTER_HERE } from './recovery/unsaved-nodes.ts';
 
 export const SLURMD = '/usr/sbin/slurmd';
 export const CONTROLLER = 'slurm-controller';
@@ -73,6 +74,8 @@ export function createSlurmNode(
   /** With which SLURM was made to forget this node: should it count in another way, once is enough. */
   let registered = '';
   let hardware = { atMs: Number.NEGATIVE_INFINITY, ...NOT_LOOKED_AT };
+  /** Has slurmd register again. @returns false when it does not run */
+  let report = async () => false;
 
   return {
     name: 'slurm-node',
@@ -91,7 +94,7 @@ export function createSlurmNode(
       return [slurmdUnit(context, hardware)];
     },
     drain: drainNode,
-    answers: answersOf(jobs),
+    answers: answersOf(jobs, () => report()),
     async prepare({ paths }) {
       const folder = configFolder(paths);
       await files.needFolder(folder, 0o750);
@@ -100,6 +103,11 @@ export function createSlurmNode(
       reportedMs = nowMs();
     },
     async tend(context, signal) {
+      report = async () => {
+        const isAsked = await context.signal('node-slurm', 'SIGHUP');
+        if (isAsked) reportedMs = nowMs();
+        return isAsked;
+      };
       await jobs.watch();
       const name = ownCardOf(context.view)?.name ?? '';
       const fence = holderOf(context)?.fence;
@@ -107,11 +115,6 @@ export function createSlurmNode(
       // The first one that this agent sees may be new as well: being asked once more costs slurmd nothing.
       if (controller?.fence !== fence) controller = { fence, sinceMs: nowMs(), told: false };
       const mayReport = nowMs() - reportedMs >= REPORTS_APART_MS;
-      const report = async (): Promise<boolean> => {
-        const isAsked = await context.signal('node-slurm', 'SIGHUP');
-        if (isAsked) reportedMs = nowMs();
-        return isAsked;
-      };
       const settled = mayReport && nowMs() - controller.sinceMs >= SETTLED_MS;
       if (!controller.told && settled && !(await hasStrays((await jobs.answer()).running, signal))) {
         controller.told = await report();
@@ -124,6 +127,8 @@ export function createSlurmNode(
       const shown = await ask('scontrol', '--oneliner', 'show', 'node', name);
       looked = { ...looked, atMs: nowMs(), drains, isLacking };
       if (shown === undefined) {
+        // slurmd may be about to register, and SLURM saves the node only after `followNode`.
+        if (isNew) looked.atMs = Number.NEGATIVE_INFINITY;
         // A controller that does not know this node has restored an older state: a report updates it.
         const answers = await ask('scontrol', 'ping');
         if (answers !== undefined && mayReport) await report();
@@ -158,8 +163,13 @@ export function createSlurmNode(
   };
 }
 
-function answersOf(jobs: ReturnType<typeof createJobsHere>): NonNullable<NodeWorkload['answers']> {
+function answersOf(
+  jobs: ReturnType<typeof createJobsHere>,
+  report: () => Promise<boolean>,
+): NonNullable<NodeWorkload['answers']> {
   return {
+    [REGISTER_HERE]: async (asker, _body, _paths, view) =>
+      (asker === undefined || asker === holderOf({ view })?.id) && report(),
     [JOBS_HERE]: jobs.answer,
     // A launch may still wait in the socket of a slurmd that has stalled.
     [UNSEEN_HERE]: async (_asker, asked) => ((await slurmdAnswers()) ? jobs.unseen(asked) : []),
@@ -237,6 +247,6 @@ async function slurmdAnswers(): Promise<boolean> {
   return /^Slurmd PID/m.test((await asked.catch((error) => expected(error, 'program.'))) ?? '');
 }
 
-function holderOf({ view }: NodeContext) {
+function holderOf({ view }: Pick<NodeContext, 'view'>) {
   return view.get('registry')?.holders.find(({ role }) => role === CONTROLLER);
 }

@@ -43,7 +43,10 @@ export const CRASH: Fault = {
 };
 
 /** To slurmd alone: its jobs go on. */
-export function signalSlurmd(machine: DockerMachine, signal: 'STOP' | 'CONT' | 'KILL'): Promise<string> {
+export function signalSlurmd(
+  machine: DockerMachine,
+  signal: 'HUP' | 'STOP' | 'CONT' | 'KILL',
+): Promise<string> {
   return machine.must([
     'systemctl',
     'kill',

@@ -1,11 +1,12 @@
 /** Receipts whose way to the next controller is not straight. */
 import assert from 'node:assert/strict';
+import { RECEIPTS } from '../../../agent/workloads/slurm/receipts/receipt.ts';
 import type { LostJob } from '../../../agent/workloads/slurm/recovery/record.ts';
 import type { DockerMachine } from '../docker/machine.ts';
 import { settled } from '../forming.ts';
 import { holderOf } from '../leadership.ts';
 import { eventuallyHolds } from '../waits.ts';
-import { CRASH, POWER, stopCopying } from './faults.ts';
+import { CRASH, POWER, signalSlurmd, stopCopying } from './faults.ts';
 import { drained, readLedger, USER } from './ledger.ts';
 import { assertRanInOrder, submitWorkflow } from './rounds.ts';
 
@@ -60,7 +61,7 @@ export async function assertSecondCrashLosesNothing(
 /** The jobs get new numbers, and wait for each other under those. A receipt cannot be read by another user. */
 export async function assertLateHandOver(machines: readonly DockerMachine[], prefix = 'late'): Promise<void> {
   const { holder, from, other, steps } = await loseWorkflow(machines, prefix, (it) => it.stopAgent());
-  assert.match((await from.exec([...USER, 'ls', '/run/clusteros/receipts'])).stderr, /Permission denied/);
+  assert.match((await from.exec([...USER, 'ls', RECEIPTS])).stderr, /Permission denied/);
   await drained(other);
   // Only now: the next controller would have fetched the jobs from its disk.
   await Promise.all([POWER.mend(holder), from.startAgent()]);
@@ -76,7 +77,7 @@ export async function assertLateHandOver(machines: readonly DockerMachine[], pre
   await eventuallyHolds('the jobs are submitted again', areBack, SOON);
   await drained(other);
   await assertRanInOrder(machines, steps);
-  const areGone = async () => assert.equal(await from.must(['ls', '/run/clusteros/receipts']), '');
+  const areGone = async () => assert.equal(await from.must(['ls', RECEIPTS]), '');
   await eventuallyHolds('the receipts are removed', areGone, SOON);
 }
 
@@ -100,4 +101,45 @@ export async function assertCancelHolds(
     '--format=%T',
   ]);
   assert.deepEqual([states, (await readLedger(machines)).has(last.tag)], ['CANCELLED\nCANCELLED\n', false]);
+}
+
+/** The jobs ask for a node that has registered since the last copy of the state. */
+export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMachine[]): Promise<void> {
+  await settled(machines, SOON);
+  const holder = await holderOf(machines, ROLE);
+  const [from, young] = machines.filter((machine) => machine !== holder);
+  assert.ok(from && young);
+  const until = (condition: string) =>
+    holder.must(['sh', '-c', `until ${condition}; do sleep 0.1; done`], { timeoutMs: SOON.deadlineMs });
+  const isSaved = `grep -qs ${young.name} /var/lib/clusteros/slurm/node_state`;
+  await until(isSaved);
+  await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
+  await holder.must(['scontrol', 'delete', `nodename=${young.name}`]);
+  await until(`! ${isSaved} && sleep 1`);
+  await stopCopying(holder);
+  await signalSlurmd(young, 'HUP');
+  await until(`scontrol show node ${young.name}`);
+  const steps = await submitWorkflow(from, 'young-node', 1, [`--nodelist=${young.name}`]);
+  await POWER.strike(holder, machines);
+  await drained(from);
+  await POWER.mend(holder);
+  await assertRanInOrder(machines, steps);
+}
+
+/** `sbatch --wait` takes a job that the controller does not know for a success. */
+export async function assertWaitOutlastsCrash(machines: readonly DockerMachine[]): Promise<void> {
+  await settled(machines, SOON);
+  const holder = await holderOf(machines, ROLE);
+  const from = machines.find((machine) => machine !== holder) ?? assert.fail();
+  const hasNone = async () => assert.equal(await from.must(['ls', RECEIPTS]), '');
+  await eventuallyHolds('earlier receipts are removed', hasNone, SOON);
+  await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
+  await stopCopying(holder);
+  const sbatch = ['sbatch', '--wait', '--output=/dev/null', '--mem=10', '--wrap=exit 3'];
+  const waiting = from.exec([...USER, ...sbatch], { timeoutMs: SOON.deadlineMs });
+  await from.must(['sh', '-c', `until ls ${RECEIPTS} | grep -qF .; do sleep 0.05; done`]);
+  await POWER.strike(holder, machines);
+  const { code, stderr } = await waiting;
+  await POWER.mend(holder);
+  assert.equal(code, 3, stderr);
 }

@@ -25,6 +25,7 @@ import { type Crash, forgetScripts, readEnded, scriptsAside } from './scripts.ts
 import { endAs } from './stand-in.ts';
 import { fetchLeft, type Unasked } from './uncommitted-jobs.ts';
 import type { SubmitUnlaunched } from './unlaunched.ts';
+import { registerUnsavedNodes } from './unsaved-nodes.ts';
 import { requeueUnsent } from './unsent.ts';
 
 /** The agent hears of a changed file within this time. */
@@ -102,7 +103,9 @@ async function restoreJobs(step: Step): Promise<void> {
   const scripts = (await scriptsAside(state)).filter((it) => isLost(it) && !refused.has(it.job));
   const { copies, damaged } = await copiesOf(scripts, signal);
   const receipts = (await askForReceipts(step.asking, step.onNodes.keepReceipts, from)).filter(isLost);
-  const records = await submitUnderOwnNumbers(waysToSubmit(copies, receipts), context, ask);
+  const ways = waysToSubmit(copies, receipts);
+  if (ways.length > 0) await registerUnsavedNodes(context, step.onNodes.keepReceipts, ask, signal);
+  const records = await submitUnderOwnNumbers(ways, context, ask);
   await step.configuration.write(context, { closed: true, firstJob });
   // It saves the queue, and has every node report.
   if ((await ask('scontrol', 'reconfigure')) === undefined) throw noAnswer();
