@@ -48,7 +48,7 @@ import { machineWithoutSlots } from './stand-ins/upgrade.ts';
 import { createWireguardStandIn } from './stand-ins/wireguard.ts';
 import { createWorkloads } from './stand-ins/workloads.ts';
 import { statusController } from './status-file.ts';
-import { borrowedConsensus, claimsController, type Lender } from './thin.ts';
+import { borrowedConsensus, claimsController, inTurns, type Lender } from './thin.ts';
 
 export interface LightNode {
   /** What the operations of an agent get. */
@@ -107,7 +107,8 @@ export async function bootNode(boot: Boot): Promise<LightNode> {
   const controllers = [
     clusterKeyController(keys),
     linkController(machine.address),
-    ...[...discovery.controllers, ...changes.controllers].filter(runs),
+    ...discovery.controllers.filter(runs),
+    ...changes.controllers.filter(runs).map((it) => (isThin ? inTurns(machine, it) : it)),
     boot.gossip.controllerFor(machine.address, isThin),
     consensus.controller,
     ...(isThin

@@ -9,6 +9,7 @@ import { ownCardOf } from '../../../agent/cluster/discovery/own-card.ts';
 import type { Controller, View } from '../../../agent/cluster/engine/controller.ts';
 import type { Resources } from '../../../agent/cluster/engine/resources.ts';
 import { selfIn } from '../../../agent/cluster/engine/self.ts';
+import { createTurns } from '../../../agent/cluster/engine/serial-queue.ts';
 import { createStore, type Store } from '../../../agent/cluster/engine/store.ts';
 import type { Units } from '../../../agent/cluster/engine/units.ts';
 import type { EtcdClient } from '../../../agent/cluster/etcd/types.ts';
@@ -61,6 +62,14 @@ export function createLender(wholes: () => readonly Pick<View, 'get'>[]): Lender
       };
     },
   };
+}
+
+const LANES = Array.from({ length: 32 }, () => createTurns());
+
+/** For a controller that calls etcd: in one thread a thousand handshakes at once all time out, again and again. */
+export function inTurns({ number }: Machine, controller: Controller): Controller {
+  const { exclusive } = LANES[number % LANES.length] ?? createTurns();
+  return { ...controller, reconcile: (view, signal) => exclusive(() => controller.reconcile(view, signal)) };
 }
 
 /** In place of the controller `consensus`: the lender's view of the voters, with certificates of its own. */
