@@ -1,4 +1,4 @@
-import { PREFIX } from '../../base/records/keys.ts';
+import { PREFIX, QUIET_ACKS, STATES } from '../../base/records/keys.ts';
 import type { EtcdClient } from '../etcd/types.ts';
 
 /** The keys of consensus in etcd; all others belong to the registry. */
@@ -7,6 +7,11 @@ export const wishKey = (wish: Wish, id: string) => `${PREFIX}${wish}/${id}`;
 
 /** Keys of the agents that no relay shows to workers: a relay of any version passes only `/clusteros/`. */
 export const CORE_ONLY = '/clusteros-core/v1/';
+
+/** Whether agents write it by themselves, in any cluster. Pure. */
+export function isAgentsKey(key: string): boolean {
+  return [PREFIX, STATES, QUIET_ACKS, CORE_ONLY].some((prefix) => key.startsWith(prefix));
+}
 
 const WISHES = ['leaving', 'evicted', 'lost'] as const;
 /** Why a node should not be a member: it leaves, was evicted, or has lost its data. */

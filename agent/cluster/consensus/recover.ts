@@ -7,7 +7,6 @@ import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import { count } from '../../base/plural.ts';
 import type { Genesis } from '../../base/records/card.ts';
-import { PREFIX, QUIET_ACKS } from '../../base/records/keys.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { createEtcdClient } from '../etcd/client.ts';
 import { tlsFromFiles } from '../etcd/tls-files.ts';
@@ -15,6 +14,7 @@ import type { EtcdClient, RangeResult } from '../etcd/types.ts';
 import type { Keeper } from '../genesis/durable.ts';
 import { signGenesis, uuidOf } from '../genesis/genesis-record.ts';
 import { dataFolder, freeName, holdsData, setAside } from './data.ts';
+import { isAgentsKey } from './keys.ts';
 import { awaited, type LocalEtcd, type Wish } from './local-etcd.ts';
 import { latestSnapshot, snapshotFolder } from './snapshots.ts';
 
@@ -182,7 +182,7 @@ export function lostSince(
   const keys = before.kvs
     .filter(({ modRevision }) => BigInt(modRevision) > BigInt(revision))
     .map(({ key }) => key);
-  const others = keys.filter((key) => !key.startsWith(PREFIX) && !key.startsWith(QUIET_ACKS));
+  const others = keys.filter((key) => !isAgentsKey(key));
   const own = keys.length - others.length;
   const shown = others.slice(0, MOST_SHOWN).map((key) => JSON.stringify(key.slice(0, 80)));
   const more = others.length > shown.length ? `, and ${others.length - shown.length} more` : '';

@@ -1,7 +1,7 @@
-import { KEYS, PREFIX, QUIET_ACKS, STATES } from '../../base/records/keys.ts';
+import { KEYS, PREFIX } from '../../base/records/keys.ts';
 import { accountRecord, groupRecord, parseValue } from '../../base/records/records.ts';
 import type { EtcdClient, KeyValue } from '../etcd/types.ts';
-import { CORE_ONLY } from './keys.ts';
+import { isAgentsKey } from './keys.ts';
 
 /** Enough for the keys of all accounts that settings can name. */
 const MOST_KEYS = 5_000;
@@ -19,8 +19,7 @@ export async function isUntouched(client: Pick<EtcdClient, 'txn' | 'range'>): Pr
     compare: [],
     success: firsts.map((key) => ({ kind: 'range', key, prefix: true, limit: MOST_KEYS, keysOnly: true })),
   });
-  const isOurs = ({ key }: KeyValue) =>
-    [PREFIX, STATES, QUIET_ACKS, CORE_ONLY].some((prefix) => key.startsWith(prefix));
+  const isOurs = ({ key }: KeyValue) => isAgentsKey(key);
   if (responses.some((it) => it.kind === 'range' && (it.more || !it.kvs.every(isOurs)))) return false;
   return hasOnlyFirstAccounts((await client.range(PREFIX, { prefix: true })).kvs);
 }
