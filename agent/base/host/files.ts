@@ -2,7 +2,7 @@ import { constants, lstatSync, type Stats } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { AgentError } from '../errors.ts';
-import { storageError } from './storage-error.ts';
+import { errnoOf, storageError } from './storage-error.ts';
 import { isLeftover, throughTemporary } from './temporary.ts';
 
 export { temporaryBeside } from './temporary.ts';
@@ -282,10 +282,6 @@ async function syncFolder(folder: string): Promise<void> {
   } finally {
     await handle.close();
   }
-}
-
-function errnoOf(cause: unknown): string {
-  return (cause as NodeJS.ErrnoException).code ?? String(cause);
 }
 
 function notRegular(file: string, cause?: unknown): AgentError {

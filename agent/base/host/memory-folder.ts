@@ -1,11 +1,11 @@
 /**
- * Thousands of small files on a tmpfs. The kernel answers at once, for a tenth of what a call by another thread costs.
+ * Thousands of small files on a tmpfs. The kernel answers at once, for a fifth of what a call by another thread costs.
  * Pauses leave the processor to those who write there.
  */
 import { lstatSync, unlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
-import { storageError } from './storage-error.ts';
+import { errnoOf, storageError } from './storage-error.ts';
 
 interface Owned {
   readonly name: string;
@@ -44,10 +44,6 @@ export function remove(folder: string, names: readonly string[]): Promise<void> 
       throw storageError('file.unwritable', `cannot remove ${name} from ${folder}`, cause);
     }
   });
-}
-
-function errnoOf(cause: unknown): string {
-  return (cause as NodeJS.ErrnoException).code ?? '';
 }
 
 async function inSlices(names: readonly string[], act: (name: string) => void): Promise<void> {

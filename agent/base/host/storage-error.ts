@@ -3,7 +3,7 @@ import { AgentError } from '../errors.ts';
 /** Turn an error of the system on a file into one for the operator: `disk.full`, or the code given. */
 export function storageError(code: string, message: string, cause: unknown): AgentError {
   if (cause instanceof AgentError) return cause;
-  const errno = (cause as NodeJS.ErrnoException).code ?? String(cause);
+  const errno = errnoOf(cause);
   const full = errno === 'ENOSPC' || errno === 'EDQUOT';
   return new AgentError({
     code: full ? 'disk.full' : code,
@@ -12,6 +12,10 @@ export function storageError(code: string, message: string, cause: unknown): Age
     fix: full ? 'free some space on the disk' : REMEDIES[errno],
     cause,
   });
+}
+
+export function errnoOf(cause: unknown): string {
+  return (cause as NodeJS.ErrnoException).code ?? String(cause);
 }
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -1,3 +1,4 @@
+import { aliveIn } from '../discovery/call-node.ts';
 import type { View } from '../engine/controller.ts';
 
 /** When consensus looks at its cluster. Each look asks the voters, so a calm node relies on notifications. */
@@ -34,8 +35,8 @@ export function paceOf({ isCalm, sinceStepMs, tookMs }: Pass): { againMs: number
 /** What ends the rest of a calm node: news of the members, and nodes that the voters depend on. Pure. */
 export function newsIn({ get }: Pick<View, 'get'>): string {
   const { voters = [], learners = [] } = get('consensus') ?? {};
-  const alive = (get('gossip')?.members ?? []).filter(({ status }) => status === 'alive').map(({ id }) => id);
-  const missing = [...voters, ...learners].filter((id) => !alive.includes(id));
+  const alive = aliveIn(get('gossip'));
+  const missing = [...voters, ...learners].filter((id) => !alive.has(id));
   const registry = get('registry');
   const registered = Math.min(registry?.nodes.length ?? 0, MOST_COUNTED);
   return [registry?.membersStamp, registry?.evicted.length, registered, get('timers')?.etcd, missing].join();

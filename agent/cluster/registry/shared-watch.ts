@@ -1,11 +1,11 @@
-import type { EtcdClient, KeyValue, WatchNews } from '../etcd/types.ts';
+import type { KeyValue, WatchNews } from '../etcd/types.ts';
 
 /** Passes the news of the registry's watch on. A watch of their own would bring each beat of a role twice. */
 export interface SharedWatch {
   /** @param entries the whole copy, with these news; it may change in place until the next call */
   tell(news: WatchNews, entries: ReadonlyMap<string, KeyValue>): void;
   /** The keys below a prefix within the registry's, from their present values on. */
-  readonly watch: EtcdClient['watch'];
+  watch(prefix: string, options: { readonly prefix: true }, signal: AbortSignal): AsyncIterable<WatchNews>;
 }
 
 export function createSharedWatch(): SharedWatch {

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { stepOf, USUAL } from '../../base/config/steps.ts';
 import { AgentError } from '../../base/errors.ts';
 import { roleName } from '../../base/records/records.ts';
-import { nodesSeenIn, targetOf } from '../../cluster/discovery/call-node.ts';
+import { aliveIn, nodesSeenIn, targetOf } from '../../cluster/discovery/call-node.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
@@ -26,9 +26,7 @@ export function eligibleFor(get: Get, role: Role, me: string): readonly string[]
   const registry = get('registry');
   const settings = get('facts')?.settings.settings;
   if (registry === undefined || settings === undefined) return [];
-  const alive = new Set(
-    (get('gossip')?.members ?? []).filter(({ status }) => status === 'alive').map(({ id }) => id),
-  );
+  const alive = aliveIn(get('gossip'));
   return [...nodeLabels(registry)]
     .filter(([id]) => id !== me && alive.has(id) && !registry.evicted.includes(id))
     .filter(([, labels]) => mayPlace(role.name, settings.workloads[role.name], labels) === true)

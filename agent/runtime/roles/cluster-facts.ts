@@ -2,6 +2,7 @@ import { changedLabels, type Labels } from '../../base/config/labels.ts';
 import { slackOf } from '../../base/config/steps.ts';
 import type { WorkloadSettings } from '../../base/config/workloads.ts';
 import type { Card } from '../../base/records/card.ts';
+import { aliveIn } from '../../cluster/discovery/call-node.ts';
 import { ownCardOf } from '../../cluster/discovery/own-card.ts';
 import type { View } from '../../cluster/engine/controller.ts';
 import type { Consensus } from '../../cluster/engine/resources.ts';
@@ -84,7 +85,7 @@ export function clusterFactsOf(view: View, resigned: Obstacle | undefined): Clus
     quorum: consensus?.quorum ?? false,
     reachable: (consensus?.endpoints.length ?? 0) > 0,
     voters,
-    alive: (view.get('gossip')?.members ?? []).filter(({ status }) => status === 'alive').map(({ id }) => id),
+    alive: [...aliveIn(view.get('gossip'))],
     versions: own,
     voterVersions: voters.flatMap((id) => {
       if (id === identity.id) return [own];

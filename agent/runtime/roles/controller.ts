@@ -6,6 +6,7 @@ import type { Controller, Outcome, View } from '../../cluster/engine/controller.
 import type { Resources, RoleState } from '../../cluster/engine/resources.ts';
 import type { Units } from '../../cluster/engine/units.ts';
 import type { EtcdClient } from '../../cluster/etcd/types.ts';
+import type { SharedWatch } from '../../cluster/registry/shared-watch.ts';
 import type { Obstacle, Role, RoleContext } from '../contract/workload.ts';
 import { createAges } from './ages.ts';
 import { createAnswers } from './answers.ts';
@@ -21,7 +22,7 @@ import { followRoles } from './watch.ts';
 
 interface RolesDeps {
   /** Of the whole cluster, see `createClusterClient`. */
-  readonly client: Pick<EtcdClient, 'txn' | 'range' | 'watch'>;
+  readonly client: Pick<EtcdClient, 'txn' | 'range'> & Pick<SharedWatch, 'watch'>;
   readonly units: Units;
   readonly addresses: ServiceAddresses;
   readonly guard?: Guard;

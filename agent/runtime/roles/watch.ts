@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import { KEYS } from '../../base/records/keys.ts';
 import { holderRecord, parseValue } from '../../base/records/records.ts';
 import type { EtcdClient, KeyValue } from '../../cluster/etcd/types.ts';
+import type { SharedWatch } from '../../cluster/registry/shared-watch.ts';
 import type { Time } from './deadline.ts';
 import type { SeenKey } from './lease.ts';
 
@@ -12,7 +13,7 @@ import type { SeenKey } from './lease.ts';
  * @param see called for each role whose key is new or changed, for all of `roles` after a reset
  */
 export async function followRoles(
-  client: Pick<EtcdClient, 'watch'>,
+  client: Pick<SharedWatch, 'watch'>,
   roles: readonly string[],
   time: Time,
   signal: AbortSignal,

@@ -7,13 +7,18 @@ command -v node-agent >/dev/null || exit 127
 run=/run/clusteros
 seed=$run/seed
 status=$run/status.json
+mark() { stat -c '%i %z' "$status" 2>/dev/null || true; }
+# MARK COMPLAINT: waits a minute for a status with another mark.
+await_status() {
+  left=120
+  while [ "$(mark)" = "$1" ]; do
+    left=$((left - 1))
+    [ "$left" -gt 0 ] || { echo "$2" >&2; exit 1; }
+    sleep 0.5
+  done
+}
 # A machine that has just started lets us in before its agent is up.
-left=120
-until [ -e "$status" ]; do
-  left=$((left - 1))
-  [ "$left" -gt 0 ] || { echo 'node-agent does not run: see systemctl status node-agent' >&2; exit 1; }
-  sleep 0.5
-done
+await_status '' 'node-agent does not run: see systemctl status node-agent'
 # Another rollout may be giving it another seed.
 exec 9>"$run/rollout.lock"
 flock -w 60 9 || { echo 'another rollout is at work on this machine' >&2; exit 1; }
@@ -33,13 +38,7 @@ while read -r name content; do
 done
 # The agent writes its status in each pass. The pass that is under way may have looked before the files were there.
 for pass in 1 2; do
-  before=$(stat -c '%i %z' "$status")
-  left=120
-  while [ "$(stat -c '%i %z' "$status")" = "$before" ]; do
-    left=$((left - 1))
-    [ "$left" -gt 0 ] || { echo 'node-agent did not look at the seed within a minute' >&2; exit 1; }
-    sleep 0.5
-  done
+  await_status "$(mark)" 'node-agent did not look at the seed within a minute'
 done
 cat "$status" /proc/uptime
 # For a caller that sees only how this ends.
