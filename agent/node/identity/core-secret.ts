@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { files } from '../../base/host.ts';
 import { readRecord } from '../../base/own-record.ts';
 import { decodeKey } from './identity.ts';
+import { oncePerSecret } from './once-per-secret.ts';
 
 /** In base64, by the fingerprint of their cluster keys. */
 export type CoreSecrets = Readonly<Record<string, string>>;
@@ -25,8 +26,10 @@ export function keyOfSecret(secret: Uint8Array): Buffer {
 
 /** Whether the key was derived from a core secret. Pure. */
 export function hasCoreSecret(key: Buffer): boolean {
-  return tagOf(key.subarray(0, BODY_BYTES)).equals(key.subarray(BODY_BYTES));
+  return hasTag(key);
 }
+
+const hasTag = oncePerSecret((key) => tagOf(key.subarray(0, BODY_BYTES)).equals(key.subarray(BODY_BYTES)));
 
 export function secretsFile(state: string): string {
   return path.join(state, 'core.json');

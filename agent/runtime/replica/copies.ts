@@ -27,6 +27,9 @@ interface Choice {
 
 /** Who is to have a copy: those who have one stay, then voters, then others, for each role in another order. Pure. */
 export function chooseCopies({ role, eligible, voters, current, troubled }: Choice): readonly string[] {
+  // The usual case, many times a second: ranking takes as long as the cluster is large.
+  if (current.length === COPIES && current.every((id) => !troubled.has(id) && eligible.includes(id)))
+    return current;
   const badness = (id: string) =>
     (troubled.has(id) ? 4 : 0) + (current.includes(id) ? 0 : 2) + (voters.includes(id) ? 0 : 1);
   return eligible

@@ -1,6 +1,7 @@
 import * as path from 'node:path';
 import { AgentError } from '../../base/errors.ts';
 import { clock } from '../../base/host.ts';
+import { lastResult } from '../../base/last-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Paths } from '../../base/paths.ts';
 import type { PeerChannel } from '../../cluster/discovery/channel/channel.ts';
@@ -33,6 +34,8 @@ interface ReplicasDeps {
 
 /** Not that of the machine since its start, which goes in steps of 10 ms. */
 const TIME: Time = { nowMs: clock.monotonicMs, pause: clock.pause };
+/** All that decides which nodes may have a copy. A busy holder asks many times a second. */
+const ELIGIBLE_READS = ['registry', 'facts', 'gossip', 'core', 'clusterKey'] as const;
 const FACTS_MS = 1_000;
 
 /** The states of roles on this node: of those that it holds, and copies of others. */
@@ -73,7 +76,10 @@ function createKeeper(
   const connect = (epoch: string) => (id: string) => connectTo(channel, get, id, role.name, epoch);
   // Workers get no copy, but one that they have from before is fetched.
   const others = () => eligibleFor(get, role, ownId());
-  const eligible = () => others().filter((id) => mayHoldSecrets({ get }, id));
+  const eligibleIn = lastResult((..._read: readonly unknown[]) =>
+    others().filter((id) => mayHoldSecrets({ get }, id)),
+  );
+  const eligible = () => eligibleIn(...ELIGIBLE_READS.map((name) => get(name)));
 
   let facts: Readonly<Record<string, string>> = {};
   /** A role that does not answer does not block its state: the previous facts are used. */
