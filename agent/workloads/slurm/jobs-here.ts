@@ -74,8 +74,9 @@ export function createJobsHere(
       // Its name alone says that it was there, however short.
       if (!ends.has(job)) ends.set(job, atMs);
     }
+    // The oldest come first.
     for (const [old, endMs] of ends) {
-      if (atMs - endMs <= KEPT_MS && ends.size <= MOST) continue;
+      if (atMs - endMs <= KEPT_MS && ends.size <= MOST) break;
       ends.delete(old);
       wholeSinceMs = Math.max(wholeSinceMs, endMs);
     }
