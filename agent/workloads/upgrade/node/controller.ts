@@ -9,13 +9,12 @@ import type { ServiceContext } from '../../../runtime/contract/service.ts';
 import { recordIn } from '../../home/move.ts';
 import { findServer, nodesIn } from '../../home/plan.ts';
 import { isServerReady } from '../../k3s/seats.ts';
-import { jobsWithProcesses } from '../../slurm/node-updates.ts';
 import { servesStorage } from '../../storage/restart.ts';
 import { type Report, upgradeIn } from '../record.ts';
 import { isInQuorum } from './gate.ts';
 import { readJournal } from './journal.ts';
 import type { realMachine } from './machine.ts';
-import { Participant, type Standing } from './participant.ts';
+import { type Machine, Participant, type Standing } from './participant.ts';
 
 interface OwnPart extends Controller {
   image(): RunningImage | undefined;
@@ -40,6 +39,7 @@ export function createOwnPart(
 ): OwnPart {
   const stop = new AbortController();
   let image: RunningImage | undefined;
+  let machine: Machine | undefined;
   let participant: Participant | undefined;
   let dueMs = 0;
   const standing = (): Standing => participant?.standing ?? { step: 'unchanged' };
@@ -53,7 +53,7 @@ export function createOwnPart(
     needsRoles: () => participant?.needsRoles ?? false,
     holdsBack: () => participant?.holdsBack ?? false,
     async report() {
-      const isBusy = standing().step === 'staged' && (await jobsWithProcesses()).length > 0;
+      const isBusy = standing().step === 'staged' && (await machine?.hasJobs()) === true;
       const me = selfIn(context)?.identity.id;
       return {
         ...{ ...standing(), isBusy, image: image?.build ?? 'unknown' },
@@ -68,10 +68,8 @@ export function createOwnPart(
       image ??= await runningImage(context.paths);
       const me = selfIn(view)?.identity.id;
       if (me === undefined) return {};
-      participant ??= new Participant(
-        machineOf(context, slots, image, me, stop.signal),
-        await readJournal(context.paths),
-      );
+      machine ??= machineOf(context, slots, image, me, stop.signal);
+      participant ??= new Participant(machine, await readJournal(context.paths));
       const [current, before] = [upgradeIn(view), standing()];
       if (current?.revision !== before.revision || clock.monotonicMs() >= dueMs) {
         await participant.pass(current);

@@ -11,6 +11,7 @@ import { recordSerial } from '../../../node/release/trust.ts';
 import type { RunningImage } from '../../../node/slots/running-image.ts';
 import type { Slots } from '../../../node/slots/slots.ts';
 import type { ServiceContext } from '../../../runtime/contract/service.ts';
+import { jobsWithProcesses } from '../../slurm/node-updates.ts';
 import { mayRestart } from '../order.ts';
 import { parseUpgrade } from '../record.ts';
 import { createDrain } from './drain.ts';
@@ -36,6 +37,7 @@ export function realMachine(
     id: me,
     save: (journal) => writeJournal(paths, journal),
     stage: createStage({ context, slots, me, imageId: image.id, signal }),
+    hasJobs: async () => (await jobsWithProcesses()).length > 0,
     drain: createDrain(context, me),
     baseline: async () => ({
       expected: await whatWorks(context),

@@ -29,6 +29,7 @@ export interface Machine {
   /** `arm` was called lately, in this boot. */
   isArmed(): Promise<boolean>;
   isShuttingDown(): Promise<boolean>;
+  hasJobs(): Promise<boolean>;
   gate(
     expected: readonly string[],
   ): Promise<{ readonly unmet: readonly string[]; readonly isSystemUp: boolean }>;

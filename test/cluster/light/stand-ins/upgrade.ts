@@ -11,6 +11,8 @@ export function machineWithoutSlots(restart: () => void): typeof realMachine {
       ...realMachine(context, ...rest),
       withoutSlots: undefined,
       stage: async () => 1,
+      // Each node would read the processes of all nodes.
+      hasJobs: async () => false,
       baseline: async () => ({ expected: running(), keptRoles: false }),
       async arm() {
         isArmed = true;
