@@ -145,7 +145,7 @@ export async function bootNode(boot: Boot): Promise<LightNode> {
 }
 
 /** What whole and thin nodes have in common. */
-async function createBase({ machine, log, cable, lender, etcd, restart }: Boot) {
+async function createBase({ machine, log, cable, gossip, lender, etcd, restart }: Boot) {
   const { paths, isThin } = machine;
   const stop = new AbortController();
   const store = isThin ? lender.storeFor() : createStore<Resources>();
@@ -178,7 +178,7 @@ async function createBase({ machine, log, cable, lender, etcd, restart }: Boot) 
     ...{ store, events, refusals: discovery.refusals.list, halted: () => undefined },
     found: () => running.engine?.conditions() ?? [],
   });
-  const workloads = createWorkloads(machine);
+  const workloads = createWorkloads(machine, gossip);
   const ask = askNodes(discovery.channel, store, workloads.everywhere, paths);
   const quorumMs = () => quorumMsOf(pace);
   const context: ServiceContext = {

@@ -10,6 +10,7 @@ import { CONTROLLER, createSlurmNode } from '../../../../agent/workloads/slurm/n
 import { createHandOver } from '../../../../agent/workloads/slurm/receipts/hand-over.ts';
 import { withReceipts } from '../../../../agent/workloads/slurm/slurm.ts';
 import type { Machine } from '../machine.ts';
+import type { Gossip } from './gossip.ts';
 
 /** No more than any machine has: slurmd compares. */
 const HARDWARE = { ...NOT_LOOKED_AT, processors: 1, memory: 1_024 };
@@ -21,7 +22,10 @@ const NO_JOURNAL = { launchesHere: async () => ({ jobs: [], wholeMs: 0 }), runsH
 const ATTENTION_MS = 18_000;
 
 /** New for each boot, since workloads keep state. */
-export function createWorkloads({ hasSlurm, tendsRarely, takesNoRoles }: Machine): {
+export function createWorkloads(
+  { hasSlurm, tendsRarely, takesNoRoles }: Machine,
+  gossip: Gossip,
+): {
   roles: Role[];
   everywhere: NodeWorkload[];
 } {
@@ -41,20 +45,27 @@ export function createWorkloads({ hasSlurm, tendsRarely, takesNoRoles }: Machine
     roles: [...roles, placed(createSlurmController(handOver))],
     everywhere: [
       { name: munge.name, placement: munge.placement, units: munge.units },
-      tendsRarely ? tendingRarely(slurmNode) : slurmNode,
+      tendsRarely ? tendingRarely(slurmNode, gossip) : slurmNode,
     ],
   };
 }
 
-/** The routine looks of a thousand nodes would take a core. These look only around a drain, and after a move of the controller. */
-function tendingRarely(workload: NodeWorkload): NodeWorkload {
+/**
+ * The routine looks of a thousand nodes would take a core. These look only around a drain, and after a move of the controller
+ * until it knows all of them: it may not have saved some.
+ */
+function tendingRarely(workload: NodeWorkload, gossip: Gossip): NodeWorkload {
   let fence: string | undefined;
   let untilMs = 0;
+  let isUnsure = false;
+  const living = () => gossip.members().filter(({ status }) => status === 'alive').length;
   return {
     ...workload,
     units(context) {
-      const now = context.view.get('registry')?.reports?.[CONTROLLER]?.fence ?? fence;
-      if (context.isDraining() || (fence ?? now) !== now) untilMs = clock.monotonicMs() + ATTENTION_MS;
+      const { fence: now = fence, numbers } = context.view.get('registry')?.reports?.[CONTROLLER] ?? {};
+      const known = (numbers?.nodes_idle ?? 0) + (numbers?.nodes_drained ?? 0);
+      isUnsure = (fence ?? now) !== now || (isUnsure && known < living());
+      if (context.isDraining() || isUnsure) untilMs = clock.monotonicMs() + ATTENTION_MS;
       fence = now;
       return workload.units(context);
     },
