@@ -131,7 +131,7 @@ describe('SLURM on unconfigured machines', () => {
   );
 
   test(
-    'jobs that ask for a node which the saved state lacks are put back',
+    'jobs that name a node which the saved state lacks are put back',
     { skip: depth('a crash after a node has joined', 1) },
     (t) => told(t, cluster, () => assertUnsavedNodeGetsItsJobs(nodes())),
   );

@@ -7,7 +7,7 @@ import { settled } from '../forming.ts';
 import { holderOf } from '../leadership.ts';
 import { eventuallyHolds } from '../waits.ts';
 import { CRASH, POWER, signalSlurmd, stopCopying } from './faults.ts';
-import { drained, readLedger, USER } from './ledger.ts';
+import { drained, readLedger, submit, USER } from './ledger.ts';
 import { assertRanInOrder, submitWorkflow } from './rounds.ts';
 
 const ROLE = 'slurm-controller';
@@ -103,7 +103,7 @@ export async function assertCancelHolds(
   assert.deepEqual([states, (await readLedger(machines)).has(last.tag)], ['CANCELLED\nCANCELLED\n', false]);
 }
 
-/** The jobs ask for a node that has registered since the last copy of the state. */
+/** The jobs name a node that has registered since the last copy of the state. */
 export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMachine[]): Promise<void> {
   await settled(machines, SOON);
   const holder = await holderOf(machines, ROLE);
@@ -119,11 +119,14 @@ export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMach
   await stopCopying(holder);
   await signalSlurmd(young, 'HUP');
   await until(`scontrol show node ${young.name}`);
-  const steps = await submitWorkflow(from, 'young-node', 1, [`--nodelist=${young.name}`]);
+  const options = [`--nodelist=${young.name}`];
+  const { accepted } = await submit(from, { prefix: 'on-young', count: 1, seconds: 1, options });
+  const steps = await submitWorkflow(from, 'off-young', 1, [`--exclude=${young.name}`]);
   await POWER.strike(holder, machines);
-  await drained(from);
+  await holderOf([from, young], ROLE);
   await POWER.mend(holder);
-  await assertRanInOrder(machines, steps);
+  await drained(from);
+  await assertRanInOrder(machines, [...accepted.map((it) => ({ ...it, tags: [it.tag] })), ...steps]);
 }
 
 /** `sbatch --wait` takes a job that the controller does not know for a success. */

@@ -3,16 +3,16 @@ import type { Dump } from '../../../../agent/cluster/mesh/config.ts';
 import type { Wireguard } from '../../../../agent/cluster/mesh/wireguard.ts';
 
 export function createWireguardStandIn(): Wireguard {
-  const traffic = { handshake: Math.floor(Date.now() / 1_000), received: 0, sent: 0 };
+  const traffic = () => ({ handshake: Math.floor(Date.now() / 60_000) * 60, received: 0, sent: 0 });
   let dump: Dump = { publicKey: undefined, port: 0, peers: [] };
   return {
     async ensure({ publicKey }) {
       dump = { ...dump, publicKey };
       return 'kernel';
     },
-    dump: async () => ({ ...dump }),
+    dump: async () => ({ ...dump, peers: dump.peers.map((peer) => ({ ...peer, ...traffic() })) }),
     async configure({ port, peers }) {
-      dump = { ...dump, port, peers: peers.map((peer) => ({ ...peer, ...traffic })) };
+      dump = { ...dump, port, peers: peers.map((peer) => ({ ...peer, ...traffic() })) };
     },
     holdAddress: async () => {},
     releaseAddress: async () => {},
