@@ -18,6 +18,11 @@ test("a node resumes after its shutdown, but not during it, nor after an operato
   assert.equal(await isResumed('new disk', false), false);
 });
 
+test('a node that refused a job number of a former controller resumes', async () => {
+  assert.equal(await isResumed('Duplicate jobid', false), true);
+  assert.equal(await isResumed('Duplicate jobid, ask the admin', false), false);
+});
+
 test('the model of the processor is a feature that a constraint can name', () => {
   const of = (model: string) => featuresOf({ me: 'a', view: { get: () => undefined } }, { model });
   assert.equal(of('Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz'), 'clusteros,cpu=intel-xeon-e5-2680-v4');

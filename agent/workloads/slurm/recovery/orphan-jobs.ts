@@ -21,8 +21,11 @@ interface Stray {
 
 const HOUR_MS = 3_600_000;
 const SOON = 60;
-/** For a job's own report of its exit. And a node refuses a launch that is of the same second as the job's last end. */
-const REPORT_MS = 1_500;
+/**
+ * slurmd looks only every ten seconds whether a slow job that it aborts has ended (24.11: `pause_for_job_completion`). Until
+ * then it cancels another launch of that number, and SLURM drains the node.
+ */
+const FORGOTTEN_MS = 11_500;
 
 export interface Strays {
   add(stray: Stray): void;
@@ -32,12 +35,14 @@ export interface Strays {
   follow(context: Pick<RoleContext, 'ask'>, ms: number, signal: AbortSignal): Promise<void>;
 }
 
-export function createStrays(): Strays {
+export function createStrays(time: Pick<typeof clock, 'monotonicMs' | 'pause'> = clock): Strays {
   const left = new Map<string, Stray>();
+  /** When each was first seen to be gone from its node. */
+  const goneMs = new Map<string, number>();
   let looks = 0;
-  let busyMs = clock.monotonicMs();
+  let busyMs = time.monotonicMs();
   return {
-    quietMs: () => (left.size > 0 ? 0 : clock.monotonicMs() - busyMs),
+    quietMs: () => (left.size > 0 ? 0 : time.monotonicMs() - busyMs),
     add: (stray) => void left.set(stray.job, stray),
     async follow(context, ms, signal) {
       for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
@@ -45,7 +50,7 @@ export function createStrays(): Strays {
         if (left.size > 0) await look(context, signal).catch((error) => expected(error, 'program.'));
         // Most are short, and the others are in no hurry.
         const restMs = left.size > 0 && looks < SOON ? Math.min(leftMs, 1_000) : leftMs;
-        await clock.pause(restMs, signal);
+        await time.pause(restMs, signal);
         leftMs -= restMs;
       }
     },
@@ -56,16 +61,16 @@ export function createStrays(): Strays {
     const { running, ended, unreported, runs } = await askForJobs(context, { sinceMs: HOUR_MS });
     // A node that does not answer says nothing of its jobs. One that still has the job would refuse its next launch.
     const over = [...left].filter(([job]) => !running.has(job) && !unreported.has(job) && ended.has(job));
-    if (over.length === 0) return;
-    await clock.pause(REPORT_MS, signal);
-    if (signal.aborted) return;
     for (const [job, stray] of over) {
+      const nowMs = time.monotonicMs();
+      if (signal.aborted || nowMs - goneMs.getOrInsert(job, nowMs) < FORGOTTEN_MS) continue;
       const run = runs.get(job);
       const end = run?.endedAt === undefined ? await endInControllerLog(job) : endOfRun(run);
       await (end === undefined ? stray.again() : stray.done(end));
       left.delete(job);
+      goneMs.delete(job);
+      busyMs = time.monotonicMs();
     }
-    busyMs = clock.monotonicMs();
   }
 }
 
