@@ -15,6 +15,7 @@ import {
   assertCancelHolds,
   assertLateHandOver,
   assertSecondCrashLosesNothing,
+  assertUnansweredExitCounts,
   assertUnsavedNodeGetsItsJobs,
   assertWaitOutlastsCrash,
 } from '../cluster/slurm/hand-over.ts';
@@ -140,6 +141,12 @@ describe('SLURM on unconfigured machines', () => {
     'sbatch --wait exits with the code of a job that was put back',
     { skip: depth('a crash while sbatch waits', 1) },
     (t) => told(t, cluster, () => assertWaitOutlastsCrash(nodes())),
+  );
+
+  test(
+    'a job whose exit the lost controller never answered completes',
+    { skip: depth('a crash during the report of an exit', 1) },
+    (t) => told(t, cluster, () => assertUnansweredExitCounts(nodes())),
   );
 
   test(

@@ -5,6 +5,7 @@ import type { NodeContext, NodeWorkload } from '../../runtime/contract/workload.
 import { makeSandbox } from '../../testing/sandbox.ts';
 import { NOT_LOOKED_AT } from './hardware/hardware.ts';
 import { createSlurmNode } from './node.ts';
+import { FORGET_HERE } from './recovery/orphan-jobs.ts';
 import { LEFT_BEHIND } from './recovery/uncommitted-jobs.ts';
 import { REGISTER_HERE } from './recovery/unsaved-nodes.ts';
 
@@ -14,7 +15,7 @@ test('slurmd is queried for its jobs once for each controller, and not while it 
   const jobs = {
     watch: async () => {},
     unseen: async () => [],
-    answer: async () => ({ running: [], ended: [] }),
+    answer: async () => ({ running: [], ended: [['81', 9]] }),
   };
   const node = createSlurmNode(
     () => nowMs,
@@ -42,6 +43,9 @@ test('slurmd is queried for its jobs once for each controller, and not while it 
   const register = (asker) => node.answers[REGISTER_HERE](asker, {}, context.paths, context.view);
   assert.deepEqual([await register('b'), signals.length], [false, 1], 'only the holder may ask');
   assert.deepEqual([await register('a'), signals.length], [true, 2]);
+  const forget = (asker, job) => node.answers[FORGET_HERE](asker, [job], context.paths, context.view);
+  assert.deepEqual([await forget('a', '80'), await forget('b', '81'), signals.length], [false, false, 2]);
+  assert.deepEqual([await forget('a', '81'), signals.length], [true, 3]);
 });
 
 /** What slurmd would be started with. */

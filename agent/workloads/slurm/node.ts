@@ -21,11 +21,12 @@ import {
   registrationOf,
 } from './hardware/hardware.ts';
 import { isDrainedForHomes, lacksHomes, updateForHomes } from './homes-drain.ts';
-import { COMPLETED_HERE, createJobsHere, JOBS_HERE, UNSEEN_HERE } from './jobs-here.ts';
+import { COMPLETED_HERE, createJobsHere, JOBS_HERE, jobNumbers, UNSEEN_HERE } from './jobs-here.ts';
 import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
 import { configFolder, slurm, stateFolder } from './programs.ts';
 import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
+import { FORGET_HERE, STRAY_PERIOD } from './recovery/orphan-jobs.ts';
 import { completedHere, LEFT_BEHIND, leftHere } from './recovery/uncommitted-jobs.ts';
 import { REGISTER_HERE } from './recovery/unsaved-nodes.ts';
 
@@ -167,9 +168,16 @@ function answersOf(
   jobs: ReturnType<typeof createJobsHere>,
   report: () => Promise<boolean>,
 ): NonNullable<NodeWorkload['answers']> {
+  const isHolder = (asker: string | undefined, view: NodeContext['view']) =>
+    asker === undefined || asker === holderOf({ view })?.id;
   return {
-    [REGISTER_HERE]: async (asker, _body, _paths, view) =>
-      (asker === undefined || asker === holderOf({ view })?.id) && report(),
+    [REGISTER_HERE]: async (asker, _body, _paths, view) => isHolder(asker, view) && report(),
+    async [FORGET_HERE](asker, body, _paths, view) {
+      if (!isHolder(asker, view)) return false;
+      const { ended, runs = [] } = await jobs.answer(asker, STRAY_PERIOD);
+      const had = new Set([...ended.map(([job]) => job), ...runs.map(({ job }) => job)]);
+      return jobNumbers.parse(body).some((job) => had.has(job)) && report();
+    },
     [JOBS_HERE]: jobs.answer,
     // A launch may still wait in the socket of a slurmd that has stalled.
     [UNSEEN_HERE]: async (_asker, asked) => ((await slurmdAnswers()) ? jobs.unseen(asked) : []),

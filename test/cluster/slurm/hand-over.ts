@@ -146,3 +146,32 @@ export async function assertWaitOutlastsCrash(machines: readonly DockerMachine[]
   await POWER.mend(holder);
   assert.equal(code, 3, stderr);
 }
+
+/** The controller takes the report of an exit and never answers, so the job's slurmstepd outlives the recovery. */
+export async function assertUnansweredExitCounts(machines: readonly DockerMachine[]): Promise<void> {
+  await settled(machines, SOON);
+  const holder = await holderOf(machines, ROLE);
+  const [from, on] = machines.filter((machine) => machine !== holder);
+  assert.ok(from && on);
+  const add = async (prefix: string, seconds: number, ...options: string[]) =>
+    (await submit(from, { prefix, count: 1, seconds, options })).accepted;
+  // SLURM saves this one at once, and then nothing for five seconds.
+  await add('saved', 0, `--nodelist=${from.name}`);
+  const [job = assert.fail()] = await add('unanswered', 1, `--exclude=${holder.name},${from.name}`);
+  const after = await add('follower', 0, `--dependency=afterok:${job.job}`);
+  const logs = (text: string) =>
+    on.must(['sh', '-c', `until journalctl -q --since=-2min -g '${text}'; do sleep 0.1; done`], {
+      timeoutMs: 30_000,
+    });
+  await logs(`Launching batch job ${job.job} `);
+  await holder.must(['systemctl', 'kill', '--signal=STOP', 'clusteros-role-slurm-controller']);
+  await logs(`job ${job.job} completed`);
+  await holder.setCable(false);
+  await logs(`Retrying job complete RPC for StepId=${job.job}.batch`);
+  await holder.setCable(true);
+  await drained(from);
+  await assertRanInOrder(
+    machines,
+    [job, ...after].map((it) => ({ ...it, tags: [it.tag] })),
+  );
+}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createStrays, endedBySlurm } from './orphan-jobs.ts';
+import { createStrays, endedBySlurm, FORGET_HERE } from './orphan-jobs.ts';
 
 /** As slurmctld 24.11.5 logs them. */
 const MET = { text: 'error: Registered PENDING JobId=81 StepId=81.batch on node node2' };
@@ -15,7 +15,7 @@ test('a job that had exited when SLURM met it does not run again', () => {
   assert.equal(endedBySlurm('81', [MET, EXITED]), false);
 });
 
-test('a job is not launched again while slurmd may still be aborting it', async (t) => {
+test('a job is launched again only when slurmd has ended its abort, and has forgotten it', async (t) => {
   // Its script has exited, and its slurmstepd sleeps for 15 s before it tells the controller.
   const [goneMs, slurmdLooksMs] = [15_000, 10_000];
   let nowMs = 0;
@@ -23,19 +23,20 @@ test('a job is not launched again while slurmd may still be aborting it', async 
     nowMs += ms;
   };
   const strays = createStrays({ monotonicMs: () => nowMs, pause });
-  const ends: unknown[] = [];
+  const steps: unknown[] = [];
   strays.add({
     job: '81',
-    done: async (end) => void ends.push([end, nowMs > goneMs + slurmdLooksMs]),
+    done: async (end) => void steps.push(end),
     again: () => assert.fail('it has run'),
   });
-  const ask = async () => [
-    {
-      running: [],
-      ended: [['81', nowMs < goneMs ? 0 : nowMs - goneMs + 1]],
-      runs: [{ job: '81', endedMs: nowMs, exit: 0 }],
-    },
-  ];
+  const ask = async (kind, _nodes, body) => {
+    if (kind === FORGET_HERE) steps.push({ forget: body, isAborted: nowMs > goneMs + slurmdLooksMs });
+    const ended = [['81', nowMs < goneMs ? 0 : nowMs - goneMs + 1]];
+    return [{ running: [], ended, runs: [{ job: '81', endedMs: nowMs, exit: 0 }] }];
+  };
   await strays.follow({ ask }, 30_000, t.signal);
-  assert.deepEqual(ends, [[{ state: 'COMPLETED', exit: 0 }, true]]);
+  assert.deepEqual(steps, [
+    { forget: ['81'], isAborted: true },
+    { state: 'COMPLETED', exit: 0 },
+  ]);
 });

@@ -21,11 +21,18 @@ interface Stray {
 
 const HOUR_MS = 3_600_000;
 const SOON = 60;
+/** slurmd looks only every ten seconds whether a slow job that it aborts has ended, and would not start again before. */
+const ABORTED_MS = 11_500;
+/** A launch that comes later waits for the new slurmd. */
+const RESTART_MS = 2_000;
+
 /**
- * slurmd looks only every ten seconds whether a slow job that it aborts has ended (24.11: `pause_for_job_completion`). Until
- * then it cancels another launch of that number, and SLURM drains the node.
+ * Kind of the question to nodes, with numbers of jobs: the slurmd that had one of them starts again. It remembers an aborted job
+ * for ever if it has started again during the abort (24.11: `_rpc_abort_job` in req.c). It would cancel the next launch of that
+ * number, and SLURM would drain the node.
  */
-const FORGOTTEN_MS = 11_500;
+export const FORGET_HERE = 'slurm-forget';
+export const STRAY_PERIOD = { sinceMs: HOUR_MS };
 
 export interface Strays {
   add(stray: Stray): void;
@@ -58,12 +65,20 @@ export function createStrays(time: Pick<typeof clock, 'monotonicMs' | 'pause'> =
 
   async function look(context: Pick<RoleContext, 'ask'>, signal: AbortSignal): Promise<void> {
     looks += 1;
-    const { running, ended, unreported, runs } = await askForJobs(context, { sinceMs: HOUR_MS });
+    const { running, ended, unreported, runs } = await askForJobs(context, STRAY_PERIOD);
     // A node that does not answer says nothing of its jobs. One that still has the job would refuse its next launch.
     const over = [...left].filter(([job]) => !running.has(job) && !unreported.has(job) && ended.has(job));
-    for (const [job, stray] of over) {
-      const nowMs = time.monotonicMs();
-      if (signal.aborted || nowMs - goneMs.getOrInsert(job, nowMs) < FORGOTTEN_MS) continue;
+    const nowMs = time.monotonicMs();
+    const due = over.filter(([job]) => nowMs - goneMs.getOrInsert(job, nowMs) >= ABORTED_MS);
+    if (due.length === 0) return;
+    await context.ask(
+      FORGET_HERE,
+      undefined,
+      due.map(([job]) => job),
+    );
+    await time.pause(RESTART_MS, signal);
+    if (signal.aborted) return;
+    for (const [job, stray] of due) {
       const run = runs.get(job);
       const end = run?.endedAt === undefined ? await endInControllerLog(job) : endOfRun(run);
       await (end === undefined ? stray.again() : stray.done(end));
