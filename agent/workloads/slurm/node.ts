@@ -22,7 +22,7 @@ import {
 } from './hardware/hardware.ts';
 import { isDrainedForHomes, lacksHomes, updateForHomes } from './homes-drain.ts';
 import { COMPLETED_HERE, createJobsHere, JOBS_HERE, jobNumbers, UNSEEN_HERE } from './jobs-here.ts';
-import { featuresOf, stateOf, troubleWith, wasSilent } from './node-state.ts';
+import { featuresOf, type NodeState, stateOf, troubleWith, wasSilent } from './node-state.ts';
 import { drainNode, followNode } from './node-updates.ts';
 import { configFolder, slurm, stateFolder } from './programs.ts';
 import { GIVEN_UP, givenUpHere } from './recovery/given-up.ts';
@@ -151,17 +151,21 @@ export function createSlurmNode(
       await followNode(ask, { name, state, isNew, context, features: featuresOf(context, hardware) });
       isNew = false;
       const registration = registrationOf(hardware);
-      // Drained, it would forget that too.
-      const isOutdated = state.flags.includes('DRAIN')
-        ? state.reason === 'Low TmpDisk'
-        : hasGrown(hardware, state) || promisesTooMuch(hardware, state);
-      if (mayReport && registered !== registration && isOutdated && (await forgetNode(ask, name))) {
+      const mayForget = mayReport && registered !== registration && isOutdated(hardware, state);
+      if (mayForget && (await forgetNode(ask, name))) {
         registered = registration;
         await report();
       }
       return looked.found;
     },
   };
+}
+
+/** Whether SLURM should forget the node, to count its hardware again. Pure. */
+function isOutdated(hardware: Hardware, state: NodeState): boolean {
+  // Drained, it would forget that too.
+  if (state.flags.includes('DRAIN')) return state.reason === 'Low TmpDisk';
+  return hasGrown(hardware, state) || promisesTooMuch(hardware, state);
 }
 
 function answersOf(

@@ -19,7 +19,7 @@ export async function registerUnsavedNodes(
   const answering = new Set(ids);
   let lacking = allCardsOf(context.view).filter(({ id }) => answering.has(id));
   const areKnown = async () => {
-    const shown = await ask('sinfo', '--all', '--noheader', '--Node', '--format=%N');
+    const shown = await ask('sinfo', '--noheader', '--Node', '--partition=all', '--format=%N');
     const known = new Set(shown?.split('\n'));
     lacking = lacking.filter(({ name }) => !known.has(name));
     return lacking.length === 0;
