@@ -55,6 +55,7 @@ async function station(t: TestContext, answer: string | undefined = undefined, t
       jobs: [
         { was: '17', at: '2026-01-01T00:00:00Z', user: 20001, name: 'nap', now: '10018' },
         { was: '18', at: '2026-01-01T00:00:00Z', reason: 'not saved in time' },
+        { was: '19', at: '2026-01-01T00:00:00Z', user: 20002, userName: 'anna', name: 'nap', now: '19' },
       ],
     }),
     'GET /v1/tokens': () => ({ tokens }),
@@ -274,7 +275,8 @@ test('slurm lost shows the outcome of each job that a crash removed', async (t) 
   const text = await run('slurm', 'lost');
   assert.match(text, /^17 +nap +20001 +2026-01-01T00:00:00Z +resubmitted as 10018$/m);
   assert.match(text, /^18 +- +- +2026-01-01T00:00:00Z +lost: not saved in time$/m);
-  assert.equal(JSON.parse(await run('slurm', 'lost', '--json')).jobs.length, 2);
+  assert.match(text, /^19 +nap +anna /m);
+  assert.equal(JSON.parse(await run('slurm', 'lost', '--json')).jobs.length, 3);
 });
 
 test('a shutdown names the jobs and pods that outlast its limit, and continues', async (t) => {

@@ -19,8 +19,8 @@ export const listLostJobs = defineOperation({
   method: 'GET',
   path: '/v1/slurm/lost',
   summary: 'list the jobs that a controller crash removed from the queue, oldest first',
-  response: z.object({ jobs: z.array(lostJob) }),
-  async handle({ controller }: SlurmContext) {
+  response: z.object({ jobs: z.array(lostJob.extend({ userName: z.string().optional() })) }),
+  async handle({ controller, get }: SlurmContext) {
     const jobs: LostJob[] = [];
     for (let from: number | undefined = 0; from !== undefined; ) {
       const answer: Answer = await controller({ act: 'lost', from });
@@ -28,7 +28,10 @@ export const listLostJobs = defineOperation({
       jobs.push(...answer.lost);
       from = answer.next;
     }
-    return { jobs };
+    const names = new Map<unknown, string>(
+      get('registry')?.accounts?.users.map(({ id, name }) => [id, name]),
+    );
+    return { jobs: jobs.map((job) => ({ ...job, userName: job.user === 0 ? 'root' : names.get(job.user) })) };
   },
 });
 

@@ -16,10 +16,10 @@ export async function slurmLost(context: Context, options: Options): Promise<voi
       ? 'no controller crash has removed a job from the queue'
       : table(
           ['JOB', 'NAME', 'USER', 'CRASH', 'NOW'],
-          jobs.map(({ was, name, user, at, now, reason }) => [
+          jobs.map(({ was, name, user, userName, at, now, reason }) => [
             was,
             name,
-            user === undefined ? undefined : String(user),
+            userName ?? user?.toString(),
             at,
             now === undefined ? `lost: ${reason ?? 'unknown'}` : `resubmitted as ${now}`,
           ]),
