@@ -40,3 +40,37 @@ test('a job is launched again only when slurmd has ended its abort, and has forg
     { state: 'COMPLETED', exit: 0 },
   ]);
 });
+
+/** @param said by the node of job 81 at a time; undefined for silence. @returns each step with its second */
+async function followed(signal, said: (nowMs: number) => object | undefined) {
+  let nowMs = 0;
+  const pause = async (ms) => {
+    nowMs += ms;
+  };
+  const strays = createStrays({ monotonicMs: () => nowMs, pause });
+  const steps: unknown[] = [];
+  const step = async (end = 'again') => void steps.push([Math.round(nowMs / 1_000), end]);
+  strays.add({ job: '81', done: step, again: step });
+  const ask = async () => [said(nowMs)].filter(Boolean);
+  while (nowMs < 600_000) await strays.follow({ ask }, 10_000, signal);
+  return steps;
+}
+
+const UNREPORTED = { running: [], ended: [['81', 0]], runs: [{ job: '81', endedMs: 1, exit: 3 }] };
+
+test('a job whose node fails is not held for ever, and ends as that node has told', async (t) => {
+  assert.deepEqual(await followed(t.signal, (nowMs) => (nowMs < 10_000 ? UNREPORTED : undefined)), [
+    [132, { state: 'FAILED', exit: 3 }],
+  ]);
+});
+
+test('a node that answers again after a silence still gets the time to end its abort', async (t) => {
+  const gone = { ...UNREPORTED, ended: [['81', 1]] };
+  assert.deepEqual(await followed(t.signal, (nowMs) => (nowMs < 30_000 ? undefined : gone)), [
+    [44, { state: 'FAILED', exit: 3 }],
+  ]);
+});
+
+test('a job stays held for as long as it runs', async (t) => {
+  assert.deepEqual(await followed(t.signal, () => ({ running: ['81'], ended: [] })), []);
+});

@@ -2,7 +2,7 @@ import { expected } from '../../../base/errors.ts';
 import { clock } from '../../../base/host.ts';
 import type { RoleContext } from '../../../runtime/contract/workload.ts';
 import { type Said, saidBy } from '../journal.ts';
-import { askForJobs } from './nodes.ts';
+import { askForJobs, type OnNodes, type SeenRun } from './nodes.ts';
 import { type End, endOfRun } from './plan.ts';
 
 /**
@@ -19,10 +19,26 @@ interface Stray {
   readonly again: () => Promise<void>;
 }
 
+/** A stray, with what the nodes have said of it. */
+interface Followed extends Stray {
+  readonly place: Place;
+  /** When it was first seen in that place. */
+  readonly sinceMs: number;
+  /** Its node may fail after it has told this. */
+  readonly run?: SeenRun | undefined;
+}
+type Place = 'onNode' | 'gone' | 'unknown';
+
 const HOUR_MS = 3_600_000;
 const SOON = 60;
-/** slurmd looks only every ten seconds whether a slow job that it aborts has ended, and would not start again before. */
-const ABORTED_MS = 11_500;
+const WAIT_MS: Readonly<Record<Place, number>> = {
+  // The node would refuse its next launch.
+  onNode: Number.POSITIVE_INFINITY,
+  // slurmd looks only every ten seconds whether a slow job that it aborts has ended, and would not start again before.
+  gone: 11_500,
+  // Its node is silent or has rebooted. SLURM waits as long for the other jobs there.
+  unknown: 120_000,
+};
 /** A launch that comes later waits for the new slurmd. */
 const RESTART_MS = 2_000;
 
@@ -43,14 +59,12 @@ export interface Strays {
 }
 
 export function createStrays(time: Pick<typeof clock, 'monotonicMs' | 'pause'> = clock): Strays {
-  const left = new Map<string, Stray>();
-  /** When each was first seen to be gone from its node. */
-  const goneMs = new Map<string, number>();
+  const left = new Map<string, Followed>();
   let looks = 0;
   let busyMs = time.monotonicMs();
   return {
     quietMs: () => (left.size > 0 ? 0 : time.monotonicMs() - busyMs),
-    add: (stray) => void left.set(stray.job, stray),
+    add: (stray) => void left.set(stray.job, { ...stray, place: 'onNode', sinceMs: time.monotonicMs() }),
     async follow(context, ms, signal) {
       for (let leftMs = ms; leftMs > 0 && !signal.aborted; ) {
         // What fails is done at the next look.
@@ -65,31 +79,40 @@ export function createStrays(time: Pick<typeof clock, 'monotonicMs' | 'pause'> =
 
   async function look(context: Pick<RoleContext, 'ask'>, signal: AbortSignal): Promise<void> {
     looks += 1;
-    const { running, ended, unreported, runs } = await askForJobs(context, STRAY_PERIOD);
-    // A node that does not answer says nothing of its jobs. One that still has the job would refuse its next launch.
-    const over = [...left].filter(([job]) => !running.has(job) && !unreported.has(job) && ended.has(job));
+    const onNodes = await askForJobs(context, STRAY_PERIOD);
     const nowMs = time.monotonicMs();
-    const due = over.filter(([job]) => nowMs - goneMs.getOrInsert(job, nowMs) >= ABORTED_MS);
+    for (const [job, stray] of left) left.set(job, updated(stray, onNodes, nowMs));
+    const due = [...left.values()].filter(({ place, sinceMs }) => nowMs - sinceMs >= WAIT_MS[place]);
     if (due.length === 0) return;
     await context.ask(
       FORGET_HERE,
       undefined,
-      due.map(([job]) => job),
+      due.map(({ job }) => job),
     );
     await time.pause(RESTART_MS, signal);
     if (signal.aborted) return;
-    for (const [job, stray] of due) {
-      const run = runs.get(job);
+    for (const { job, run, again, done } of due) {
       const end = run?.endedAt === undefined ? await endInControllerLog(job) : endOfRun(run);
-      await (end === undefined ? stray.again() : stray.done(end));
+      await (end === undefined ? again() : done(end));
       left.delete(job);
-      goneMs.delete(job);
       busyMs = time.monotonicMs();
     }
   }
 }
 
-/** For a node that tells no runs. */
+/** Pure. */
+function updated(stray: Followed, { running, unreported, ended, runs }: OnNodes, nowMs: number): Followed {
+  const { job } = stray;
+  const place = running.has(job) || unreported.has(job) ? 'onNode' : ended.has(job) ? 'gone' : 'unknown';
+  return {
+    ...stray,
+    place,
+    sinceMs: place === stray.place ? stray.sinceMs : nowMs,
+    run: runs.get(job) ?? stray.run,
+  };
+}
+
+/** For a run whose end no node has told. */
 async function endInControllerLog(job: string): Promise<End | undefined> {
   return endedBySlurm(job, await saidBy('role-slurm-controller', 60)) ? undefined : { state: 'ENDED' };
 }

@@ -135,7 +135,15 @@ test('tasks that began after the last save are known by the notes of their own u
 });
 
 test('a job that an interrupted recovery has held is released when no node has it', () => {
-  assert.deepEqual(plan([`8 8 PENDING ${STRAY}`, '9 9 PENDING'], '', { runs: [run(8)] }), ['8 is released']);
+  assert.deepEqual(plan([`8 8 PENDING ${STRAY}`, '9 9 PENDING'], '', {}), ['8 is released']);
+});
+
+test('a held job that has just left its node is not launched at once after a second crash', () => {
+  const seen = { ended: ['8', '9'], runs: [run(8, 0), run(9)] };
+  assert.deepEqual(plan([`8 8 PENDING ${STRAY}`, `9 9 PENDING ${STRAY}`], '', seen), [
+    '8 is on a node as 8',
+    '9 is on a node as 9',
+  ]);
 });
 
 test('of a job that the queue lacks only what has not ended is left to run', () => {

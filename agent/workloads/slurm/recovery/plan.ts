@@ -84,7 +84,7 @@ export function planRepair(
     const number = (isPending ? tasks.get(`${it.name} ${it.user}`) : undefined) ?? own;
     const lines = linesOf.get(it.name) ?? [];
     const end = endInLog(lines) ?? (number === undefined ? undefined : endOnNode(number, lines, onNodes));
-    if (number !== undefined && (onNodes.running.has(number) || onNodes.unreported.has(number))) {
+    if (number !== undefined && isOnNode(number, it, onNodes)) {
       // One that the queue has as running tells its end itself.
       if (end?.state === 'CANCELLED') ended.push([it, end]);
       else if (isPending) strays.push([it, number]);
@@ -95,6 +95,17 @@ export function planRepair(
     else if (it.isStray) released.push(it);
   }
   return { ended, strays, released };
+}
+
+/** Or slurmd may still be aborting it, since an interrupted recovery: it would refuse the next launch. */
+function isOnNode(
+  number: string,
+  { isStray, state }: Queued,
+  { running, unreported, ended }: OnNodes,
+): boolean {
+  return (
+    running.has(number) || unreported.has(number) || (isStray && state === 'PENDING' && ended.has(number))
+  );
 }
 
 /**
