@@ -69,17 +69,15 @@ export function wasSilent({ flags, reason }: NodeState): boolean {
   return flags.includes('DOWN') && reason === 'Not responding';
 }
 
-/**
- * It was drained because cards, processors, memory or room on its disk were missing, and now it has all of them. Or it has
- * refused a job number that it still knew from a former controller, which says nothing about the node. Pure.
- */
+/** It was drained because cards, processors, memory or room on its disk were missing, and now it has all of them. Pure. */
 export function isWholeAgain({ flags, reason = '' }: NodeState, room: true | string): boolean {
   const isDrained = flags.includes('DRAIN') && !flags.includes('INVALID_REG');
-  return (
-    isDrained &&
-    room === true &&
-    (/^(gres\/gpu count |Low |Duplicate jobid$)/.test(reason) || isFullDisk(reason))
-  );
+  return isDrained && room === true && (/^(gres\/gpu count |Low )/.test(reason) || isFullDisk(reason));
+}
+
+/** It was drained for a job number that it still knew from a former controller, which says nothing about the node. Pure. */
+export function hasRefusedNumber({ flags, reason }: NodeState): boolean {
+  return flags.includes('DRAIN') && !flags.includes('INVALID_REG') && reason === 'Duplicate jobid';
 }
 
 /** Labels as features, so that `--constraint=disk=ssd` and `--constraint=gpu` find this node; its image and processor too. Pure. */

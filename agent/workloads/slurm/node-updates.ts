@@ -7,7 +7,7 @@ import { hasRoom } from '../../runtime/contract/disk-space.ts';
 import type { NodeContext } from '../../runtime/contract/workload.ts';
 import { NODE_SPOOL } from './config.ts';
 import type { Ask } from './departed.ts';
-import { isWholeAgain, LEFT, type NodeState, SHUTS_DOWN, stateOf } from './node-state.ts';
+import { hasRefusedNumber, isWholeAgain, LEFT, type NodeState, SHUTS_DOWN, stateOf } from './node-state.ts';
 import { slurm } from './programs.ts';
 
 interface OwnNode {
@@ -36,7 +36,8 @@ export async function followNode(
   // Its slurmd did not run when the drain began.
   else if (context.isDraining() && !isDrained) await update('state=drain', `reason=${SHUTS_DOWN}`);
   const isBack = isDrained && (state.reason?.startsWith(SHUTS_DOWN) || (isNew && state.reason === LEFT));
-  if (!context.isDraining() && (isBack || isWholeAgain(state, room))) await update('state=resume');
+  const isFit = isWholeAgain(state, room) || (room === true && hasRefusedNumber(state));
+  if (!context.isDraining() && (isBack || isFit)) await update('state=resume');
   // slurmctld saves its nodes after an update, but not after a registration: its successor would not know this one.
   if (isNew || state.features !== features)
     await update(`availablefeatures=${features}`, `activefeatures=${features}`);

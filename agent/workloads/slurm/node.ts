@@ -259,6 +259,7 @@ async function slurmdAnswers(): Promise<boolean> {
   return /^Slurmd PID/m.test((await asked.catch((error) => expected(error, 'program.'))) ?? '');
 }
 
-function holderOf({ view }: Pick<NodeContext, 'view'>) {
+/** Of the controller. */
+export function holderOf({ view }: Pick<NodeContext, 'view'>) {
   return view.get('registry')?.holders.find(({ role }) => role === CONTROLLER);
 }

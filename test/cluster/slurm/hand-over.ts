@@ -13,6 +13,14 @@ import { assertRanInOrder, submitWorkflow } from './rounds.ts';
 const ROLE = 'slurm-controller';
 const SOON = { deadlineMs: 180_000, everyMs: 500 };
 
+/** @param condition a command of the shell */
+function until(machine: DockerMachine, condition: string, timeoutMs = SOON.deadlineMs) {
+  return machine.must(['sh', '-c', `until ${condition}; do sleep 0.05; done`], { timeoutMs });
+}
+
+const isSaved = ({ name }: DockerMachine) => `grep -qs ${name} /var/lib/clusteros/slurm/node_state`;
+const stepOf = (job) => ({ ...job, tags: [job.tag] });
+
 /** Jobs that only their node knows of, and then a power cut. None of them has begun. */
 async function loseWorkflow(
   machines: readonly DockerMachine[],
@@ -24,8 +32,7 @@ async function loseWorkflow(
   const [from, other] = machines.filter((machine) => machine !== holder);
   assert.ok(from && other);
   // The jobs name this node, and in a new cluster SLURM has yet to save it.
-  const saved = `until grep -qs ${holder.name} /var/lib/clusteros/slurm/node_state; do sleep 0.2; done; sleep 1`;
-  await holder.must(['sh', '-c', saved], { timeoutMs: SOON.deadlineMs });
+  await until(holder, `${isSaved(holder)} && sleep 1`);
   await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
   await meanwhile(from);
   await stopCopying(holder);
@@ -109,16 +116,13 @@ export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMach
   const holder = await holderOf(machines, ROLE);
   const [from, young] = machines.filter((machine) => machine !== holder);
   assert.ok(from && young);
-  const until = (condition: string) =>
-    holder.must(['sh', '-c', `until ${condition}; do sleep 0.1; done`], { timeoutMs: SOON.deadlineMs });
-  const isSaved = `grep -qs ${young.name} /var/lib/clusteros/slurm/node_state`;
-  await until(isSaved);
+  await until(holder, isSaved(young));
   await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
   await holder.must(['scontrol', 'delete', `nodename=${young.name}`]);
-  await until(`! ${isSaved} && sleep 1`);
+  await until(holder, `! ${isSaved(young)} && sleep 1`);
   await stopCopying(holder);
   await signalSlurmd(young, 'HUP');
-  await until(`scontrol show node ${young.name}`);
+  await until(holder, `scontrol show node ${young.name}`);
   const options = [`--nodelist=${young.name}`];
   const { accepted } = await submit(from, { prefix: 'on-young', count: 1, seconds: 1, options });
   const steps = await submitWorkflow(from, 'off-young', 1, [`--exclude=${young.name}`]);
@@ -126,7 +130,7 @@ export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMach
   await holderOf([from, young], ROLE);
   await POWER.mend(holder);
   await drained(from);
-  await assertRanInOrder(machines, [...accepted.map((it) => ({ ...it, tags: [it.tag] })), ...steps]);
+  await assertRanInOrder(machines, [...accepted.map(stepOf), ...steps]);
 }
 
 /** `sbatch --wait` takes a job that the controller does not know for a success. */
@@ -140,7 +144,7 @@ export async function assertWaitOutlastsCrash(machines: readonly DockerMachine[]
   await stopCopying(holder);
   const sbatch = ['sbatch', '--wait', '--output=/dev/null', '--mem=10', '--wrap=exit 3'];
   const waiting = from.exec([...USER, ...sbatch], { timeoutMs: SOON.deadlineMs });
-  await from.must(['sh', '-c', `until ls ${RECEIPTS} | grep -qF .; do sleep 0.05; done`]);
+  await until(from, `ls ${RECEIPTS} | grep -qF .`);
   await POWER.strike(holder, machines);
   const { code, stderr } = await waiting;
   await POWER.mend(holder);
@@ -159,10 +163,7 @@ export async function assertUnansweredExitCounts(machines: readonly DockerMachin
   await add('saved', 0, `--nodelist=${from.name}`);
   const [job = assert.fail()] = await add('unanswered', 1, `--exclude=${holder.name},${from.name}`);
   const after = await add('follower', 0, `--dependency=afterok:${job.job}`);
-  const logs = (text: string) =>
-    on.must(['sh', '-c', `until journalctl -q --since=-2min -g '${text}'; do sleep 0.1; done`], {
-      timeoutMs: 30_000,
-    });
+  const logs = (text: string) => until(on, `journalctl -q --since=-2min -g '${text}'`, 30_000);
   await logs(`Launching batch job ${job.job} `);
   await holder.must(['systemctl', 'kill', '--signal=STOP', 'clusteros-role-slurm-controller']);
   await logs(`job ${job.job} completed`);
@@ -170,8 +171,5 @@ export async function assertUnansweredExitCounts(machines: readonly DockerMachin
   await logs(`Retrying job complete RPC for StepId=${job.job}.batch`);
   await holder.setCable(true);
   await drained(from);
-  await assertRanInOrder(
-    machines,
-    [job, ...after].map((it) => ({ ...it, tags: [it.tag] })),
-  );
+  await assertRanInOrder(machines, [job, ...after].map(stepOf));
 }

@@ -5,7 +5,7 @@
 import { clock } from '../../../base/host.ts';
 import { ownCardOf } from '../../../cluster/discovery/own-card.ts';
 import type { NodeWorkload } from '../../../runtime/contract/workload.ts';
-import { CONTROLLER } from '../node.ts';
+import { holderOf } from '../node.ts';
 import type { Outcome } from '../recovery/resubmit.ts';
 import { listFolder } from './folder.ts';
 import { CLAIMS_HERE, claimsQuestion, MOST_CLAIMS, SUBMIT_HERE, submitQuestion } from './messages.ts';
@@ -38,7 +38,7 @@ export function receiptAnswers(
       return found.slice(0, MOST_CLAIMS).map(({ job, user }) => ({ job, user }));
     },
     async [SUBMIT_HERE](asker, body, _paths, view) {
-      const holder = view.get('registry')?.holders.find(({ role }) => role === CONTROLLER)?.id;
+      const holder = holderOf({ view })?.id;
       // This node may hear of a new holder a moment later.
       if ((asker ?? ownCardOf(view)?.id) !== holder) return 'busy';
       const asked = submitQuestion.parse(body);

@@ -1,7 +1,7 @@
 import { files, memoryFolder } from '../../../base/host.ts';
 import type { Controller } from '../../../cluster/engine/controller.ts';
 import type { Ask } from '../../../runtime/contract/service.ts';
-import { CONTROLLER } from '../node.ts';
+import { holderOf } from '../node.ts';
 import { listFolder } from './folder.ts';
 import { claims, MOST_CLAIMS, OFFER } from './messages.ts';
 import { RECEIPTS } from './receipt.ts';
@@ -37,7 +37,7 @@ export function createOffers(ask: Ask, folder = RECEIPTS): Controller {
         return (before.get(name) ?? 0) >= most;
       };
       const needless = others.filter((name) => isOver(name, DRAFT_LOOKS));
-      const holder = view.get('registry')?.holders.find(({ role }) => role === CONTROLLER)?.id;
+      const holder = holderOf({ view })?.id;
       for (let at = 0; holder !== undefined && at < receipts.length; at += MOST_CLAIMS) {
         const some = receipts.slice(at, at + MOST_CLAIMS);
         const offered = some.map(({ job, user }) => ({ job, user }));
