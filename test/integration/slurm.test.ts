@@ -13,6 +13,7 @@ import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { CRASH, FAULTS, POWER_UNCOPIED, signalSlurmd } from '../cluster/slurm/faults.ts';
 import {
   assertCancelHolds,
+  assertHeldJobIsFreed,
   assertLateHandOver,
   assertSecondCrashLosesNothing,
   assertUnansweredExitCounts,
@@ -147,6 +148,12 @@ describe('SLURM on unconfigured machines', () => {
     'a job whose exit the lost controller never answered completes',
     { skip: depth('a crash during the report of an exit', 1) },
     (t) => told(t, cluster, () => assertUnansweredExitCounts(nodes())),
+  );
+
+  test(
+    'a job that the recovery holds is freed when its node fails',
+    { skip: depth('a power cut of a node during a recovery', 3) },
+    (t) => told(t, cluster, () => assertHeldJobIsFreed(nodes())),
   );
 
   test(

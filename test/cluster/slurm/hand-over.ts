@@ -11,6 +11,7 @@ import { drained, readLedger, submit, USER } from './ledger.ts';
 import { assertRanInOrder, submitWorkflow } from './rounds.ts';
 
 const ROLE = 'slurm-controller';
+const WAITERS = 30;
 const SOON = { deadlineMs: 180_000, everyMs: 500 };
 
 /** @param condition a command of the shell */
@@ -133,22 +134,21 @@ export async function assertUnsavedNodeGetsItsJobs(machines: readonly DockerMach
   await assertRanInOrder(machines, [...accepted.map(stepOf), ...steps]);
 }
 
-/** `sbatch --wait` takes a job that the controller does not know for a success. */
+/** `sbatch --wait` takes a job that the controller does not know for a success. Of many, some ask just when it fails. */
 export async function assertWaitOutlastsCrash(machines: readonly DockerMachine[]): Promise<void> {
   await settled(machines, SOON);
   const holder = await holderOf(machines, ROLE);
   const from = machines.find((machine) => machine !== holder) ?? assert.fail();
-  const hasNone = async () => assert.equal(await from.must(['ls', RECEIPTS]), '');
-  await eventuallyHolds('earlier receipts are removed', hasNone, SOON);
   await holder.must(['scontrol', 'update', 'partitionname=all', 'state=DOWN']);
   await stopCopying(holder);
-  const sbatch = ['sbatch', '--wait', '--output=/dev/null', '--mem=10', '--wrap=exit 3'];
-  const waiting = from.exec([...USER, ...sbatch], { timeoutMs: SOON.deadlineMs });
-  await until(from, `ls ${RECEIPTS} | grep -qF .`);
+  const one = `sbatch --wait --quiet --job-name=waits --output=/dev/null --mem=10 --wrap='exit 3'; echo $?`;
+  const all = `for i in $(seq ${WAITERS}); do (${one}) & done; wait`;
+  const waiting = from.exec([...USER, 'sh', '-c', all], { timeoutMs: SOON.deadlineMs });
+  await until(from, `[ $(squeue --noheader --name=waits | wc -l) = ${WAITERS} ] && sleep 0.4`);
   await POWER.strike(holder, machines);
-  const { code, stderr } = await waiting;
+  const { stdout, stderr } = await waiting;
   await POWER.mend(holder);
-  assert.equal(code, 3, stderr);
+  assert.equal(stdout, '3\n'.repeat(WAITERS), stderr);
 }
 
 /** The controller takes the report of an exit and never answers, so the job's slurmstepd outlives the recovery. */
@@ -172,4 +172,29 @@ export async function assertUnansweredExitCounts(machines: readonly DockerMachin
   await holder.setCable(true);
   await drained(from);
   await assertRanInOrder(machines, [job, ...after].map(stepOf));
+}
+
+/** The recovery holds a job that the saved queue has as pending, and then the node that runs it loses its power. */
+export async function assertHeldJobIsFreed(machines: readonly DockerMachine[]): Promise<void> {
+  await settled(machines, SOON);
+  const holder = await holderOf(machines, ROLE);
+  const [from, on] = machines.filter((machine) => machine !== holder);
+  assert.ok(from && on);
+  // SLURM saves this one at once, and then nothing for five seconds.
+  await submit(from, { prefix: 'first', count: 1, seconds: 0, options: [`--nodelist=${from.name}`] });
+  const options = [`--exclude=${holder.name},${from.name}`];
+  const { accepted } = await submit(from, { prefix: 'held', count: 1, seconds: 20, options });
+  const { job, tag } = accepted[0] ?? assert.fail();
+  await until(on, `journalctl -q --since=-2min -g 'Launching batch job ${job} '`);
+  await CRASH.strike(holder, machines);
+  const isHeld = `squeue --noheader --jobs=${job} --format=%r | grep -q Held`;
+  await until(from, isHeld);
+  await POWER.strike(on, machines);
+  await until(from, `squeue >/dev/null && ! ${isHeld}`, 240_000);
+  await POWER.mend(on);
+  await drained(from);
+  const state = await from.must(['squeue', '--noheader', '--states=all', `--jobs=${job}`, '--format=%T']);
+  // It begins again if SLURM had killed it by then.
+  const ends = (await readLedger(machines)).get(tag)?.ends.length ?? 0;
+  assert.match(`${state.trim()} ${ends}`, /^(CANCELLED 0|COMPLETED 1)$/);
 }
