@@ -14,11 +14,13 @@ import {
   renderClientConf,
   renderSlurmdbdConf,
 } from './config.ts';
+import { closeStaleRecords } from './stale-records.ts';
 
 /** There while the database reads its dump and its logs, and for a minute more; see image-layers/accounting/. */
 const STARTING = '/run/mysqld/starting';
 const DATABASE_UNIT = 'role-slurm-database';
 const LOOK_MS = 10_000;
+const RECORDS_MS = 60_000;
 
 /**
  * The accounting of SLURM: slurmdbd with its own MariaDB. Other nodes have a dump of the database and the logs of
@@ -52,9 +54,14 @@ export const slurmAccounting: Role = {
   async tend(context, signal) {
     while (!signal.aborted) {
       const isReady = await register(context, signal).catch((error) => expected(error, 'program.'));
-      // slurmctld turns to it only after this report.
-      if (isReady === true) return context.report({ summary: 'recording all jobs' });
+      if (isReady === true) break;
       await clock.pause(LOOK_MS, signal);
+    }
+    // slurmctld turns to it only after this report.
+    if (!signal.aborted) await context.report({ summary: 'recording all jobs' });
+    while (!signal.aborted) {
+      await closeStaleRecords(clusterNameOf(context), signal).catch((error) => expected(error, 'program.'));
+      await clock.pause(RECORDS_MS, signal);
     }
   },
   async health({ address = '' }) {
