@@ -52,6 +52,8 @@ export function createSlurmController(handOver = createHandOver()): Role {
   let unasked: Unasked | undefined;
   /** Default memory of a job, as last configured in this slurmctld. */
   let share: number | undefined;
+  /** Since the last check of its health: one that crashes before the first would keep the role for all its time to start. */
+  let hasListened = false;
   const configuration = createConfiguration(stateFolder);
   const homes = createHomesPause(configuration);
   const pause = createKeyPause();
@@ -114,14 +116,16 @@ export function createSlurmController(handOver = createHandOver()): Role {
     requires: 'munge',
     state: {
       folder: STATE,
+      // A crash of slurmctld leaves 100 MB.
+      ignored: ['core'],
       facts: async () => ({ nextJob: String(nextJob) }),
     },
     isUsed: (paths) => hadJobs(stateFolder({ paths })),
     async prepare(context, signal) {
       await untilMungeAnswers(signal);
       [share, unasked, recoveredMs, steps] = [undefined, undefined, undefined, createClockSteps()];
-      [strays, submitUnlaunched] = [createStrays(), createSubmitUnlaunched()];
-      ({ nextJob, crash } = await beginWith(context, configuration, homes.begin(context)));
+      [strays, submitUnlaunched, hasListened] = [createStrays(), createSubmitUnlaunched(), false];
+      ({ nextJob, crash } = await beginWith(context, configuration, homes.begin(context), signal));
       await speakAsThisNode(context, signal);
     },
     units: ({ fence, paths }) => [
@@ -133,7 +137,7 @@ export function createSlurmController(handOver = createHandOver()): Role {
     ],
     async tend(context, signal) {
       pause.begin(signal);
-      await untilListening(context, signal);
+      hasListened = await untilListening(context, signal);
       if (crash !== undefined) {
         const recovery = { context, crash, firstJob: nextJob, configuration, strays, submitUnlaunched };
         unasked = await recover(recovery, signal);
@@ -153,8 +157,11 @@ export function createSlurmController(handOver = createHandOver()): Role {
     needsAgent: () => crash !== undefined || pause.isDue(),
     keyChanges: pause.hear,
     conditions: configuration.conditions,
-    health: async ({ address = '' }) =>
-      steps.fault() ?? (pause.isOn() || answers('slurmctld', address, PORTS.controller)),
+    async health({ address = '' }) {
+      const isUp = hasListened || pause.isOn();
+      hasListened = false;
+      return steps.fault() ?? (isUp || answers('slurmctld', address, PORTS.controller));
+    },
     startMs: START_MS,
     stopMs: 10_000,
   };
@@ -175,9 +182,9 @@ async function followRegistry(
 }
 
 /** A command of SLURM that finds the port closed sleeps for a second, and nodes wait for the first report. */
-async function untilListening({ address = '' }: RoleContext, signal: AbortSignal): Promise<void> {
+async function untilListening({ address = '' }: RoleContext, signal: AbortSignal): Promise<boolean> {
   const listens = async () => (await answers('slurmctld', address, PORTS.controller)) === true;
-  await until(listens, START_MS, signal, SOON_MS);
+  return until(listens, START_MS, signal, SOON_MS);
 }
 
 /** Without it slurmctld ends at once, and a machine that has just started may still be starting munged. */

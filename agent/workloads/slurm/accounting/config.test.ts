@@ -4,7 +4,8 @@ import { accounting } from '../../../../image-layers/accounting/layer.ts';
 import { DEFAULT_SETTINGS } from '../../../base/config/settings.ts';
 import type { View } from '../../../cluster/engine/controller.ts';
 import type { Resources } from '../../../cluster/engine/resources.ts';
-import { accountingWish } from '../settings/accounting.ts';
+import { makeSandbox } from '../../../testing/sandbox.ts';
+import { accountingWish, startable } from '../settings/accounting.ts';
 import { NOTHING } from '../settings/additions.ts';
 import { ACCOUNTING, accountingLines, renderClientConf, renderSlurmdbdConf } from './config.ts';
 
@@ -40,4 +41,25 @@ test('slurmdbd listens on the service address, and its database only on a socket
   const text = accounting.files.map((file) => file.text).join('');
   assert.match(text, / --skip-networking /);
   assert.match(text, /^RestrictAddressFamilies=AF_UNIX$/m);
+});
+
+test('slurmctld starts with enforced limits only if it has saved users, or slurmdbd answers', async (t) => {
+  const { paths, put } = makeSandbox(t);
+  const keeps = async (extra: string[], answers?: boolean) => {
+    const asked = async () => answers ?? assert.fail('it must not wait for slurmdbd');
+    const taken = await startable({ partitions: {}, extra }, `${paths.state}/slurm`, asked);
+    return taken.extra.length === extra.length;
+  };
+  const plain = [...accountingLines('10.42.255.4')];
+  const enforced = [...plain, 'AccountingStorageEnforce=limits'];
+  assert.equal(await keeps(plain), false);
+  put('state/slurm/last_tres', 'x');
+  // The size that 24.11.5 saves without accounting.
+  put('state/slurm/assoc_mgr_state', 'x'.repeat(30));
+  assert.deepEqual(
+    [await keeps(plain), await keeps(enforced, true), await keeps(enforced, false)],
+    [true, true, false],
+  );
+  put('state/slurm/assoc_mgr_state', 'x'.repeat(900));
+  assert.equal(await keeps(enforced, false), true);
 });

@@ -19,13 +19,14 @@ export async function beginWith(
   context: RoleContext,
   configuration: Pick<Configuration, 'write'>,
   closed: boolean,
+  signal: AbortSignal,
 ): Promise<{ readonly nextJob: number; readonly crash: Crash | undefined }> {
   const state = stateFolder(context);
   const { kind, facts, reason, takenAt = '' } = context.restored;
   const last = Math.max(Number(facts.nextJob ?? 1) - 1, await lastJobIn(state));
   // A recovery that was interrupted is not over, even if its holder then stopped in order.
   if (kind !== 'crash' && !(await isLeftToRecover(state))) {
-    await configuration.write(context, { closed, firstJob: undefined });
+    await configuration.write(context, { closed, firstJob: undefined }, signal);
     await openGate(context.paths);
     return { nextJob: last + 1, crash: undefined };
   }
@@ -34,7 +35,7 @@ export async function beginWith(
   const from = Math.max(await savedNextJob(state), firstJob ?? 1);
   const [crash] = await Promise.all([
     putScriptsAside(state, { takenAt, from, lastJob: reason === undefined ? last : undefined }),
-    configuration.write(context, { closed: true, isFrozen: true, firstJob }),
+    configuration.write(context, { closed: true, isFrozen: true, firstJob }, signal),
   ]);
   await closeGate(context.paths);
   return { nextJob: Math.max(last, from) + NUMBERS_AHEAD, crash };

@@ -10,7 +10,7 @@ import { CONTROLLER } from '../node.ts';
 import { configFile, configFolder, slurm } from '../programs.ts';
 import { RECEIPT_BYTES, RECEIPTS } from '../receipts/receipt.ts';
 import { AGAIN } from '../submission.ts';
-import { accountingWish, agreeOnNumber, startable } from './accounting.ts';
+import { accountingWish, agreeOnNumber, databaseAnswers, startable } from './accounting.ts';
 import {
   type Additions,
   additionsSchema,
@@ -42,8 +42,8 @@ interface Start {
 
 /** slurm.conf on the node that holds the controller. An operator's mistake never keeps the queue from running. */
 export interface Configuration {
-  /** Before slurmctld starts: with those settings alone that a slurmctld has taken before. */
-  write(context: RoleContext, start: Start): Promise<void>;
+  /** Before slurmctld starts: with those settings alone that a slurmctld has taken before. @param patience with it, wait for slurmdbd if that is needed */
+  write(context: RoleContext, start: Start, patience?: AbortSignal): Promise<void>;
   /** Apply the current settings to the running slurmctld, and leave out what it refuses. */
   follow(context: RoleContext): Promise<void>;
   /** SLURM looks which nodes have the label of a partition only when the partition changes. @param seen nodes with labels */
@@ -81,7 +81,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
     });
 
   return {
-    async write(context, next) {
+    async write(context, next, patience) {
       start = next;
       adoptsLogins = (await files.look(JOB_LOGINS)) !== undefined;
       const { paths } = context;
@@ -94,7 +94,7 @@ export function createConfiguration(stateFolder: (context: RoleContext) => strin
       const gres = `Include ${path.join(folder, GPUS_FILE)}\n`;
       await files.writeVolatile(path.join(folder, 'gres.conf'), gres, 0o640);
       const record = (await readRecord(fileOf(context), TAKEN_BYTES, additionsSchema)) ?? NOTHING;
-      const before = await startable(record, stateFolder(context));
+      const before = await startable(record, stateFolder(context), () => databaseAnswers(context, patience));
       await writeLiveFiles(folder, settingsOf(context));
       if (accountingWish(context, before).length > 0)
         await agreeOnNumber(clusterNameOf(context), stateFolder(context));
