@@ -15,8 +15,7 @@ const MOST = 1_000;
  */
 export async function closeStaleRecords(cluster: string, signal: AbortSignal): Promise<void> {
   const [jobs, steps] = ['job', 'step'].map((it) => `slurm_acct_db.\`${cluster.toLowerCase()}_${it}_table\``);
-  const run = (sql: string) =>
-    programs.run(['mariadb', '--no-defaults', '--skip-column-names', `--execute=${sql}`], { signal });
+  const run = (sql: string) => programs.run(['mariadb', '--no-defaults', `--execute=${sql}`], { signal });
   const replaced = (how: string) =>
     `SELECT old.job_db_inx FROM ${jobs} old JOIN ${jobs} later ON ${how} WHERE old.time_end = 0`;
   const sameNumber = 'later.id_job = old.id_job AND later.time_submit > old.time_submit';
