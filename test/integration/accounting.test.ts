@@ -72,6 +72,7 @@ async function assertNoRecordStaysOpen(nodes: readonly DockerMachine[]) {
   const areClosed = async () => {
     const states = (await records('--allocations', '--duplicates', '--format=State')).trim().split('\n');
     assert.deepEqual(states.sort(), [...Array(3).fill('COMPLETED'), ...Array(3).fill('REQUEUED')]);
+    assert.equal(await records('--allocations', '--format=State'), 'COMPLETED\n'.repeat(3));
     assert.doesNotMatch(await records('--duplicates', '--format=JobID,End'), /Unknown/);
   };
   await eventuallyHolds('the first record of each job has ended', areClosed, SOON);

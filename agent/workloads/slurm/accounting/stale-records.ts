@@ -26,6 +26,10 @@ export async function closeStaleRecords(cluster: string, signal: AbortSignal): P
   const stale = stdout.match(/^\d+$/gm);
   if (stale === null) return;
   const open = `time_end = 0 AND job_db_inx IN (${stale.join()})`;
-  await run(`UPDATE ${steps} SET state = ${CANCELLED}, time_end = time_start WHERE ${open};
+  // sacct shows only the last record of a number.
+  await run(`UPDATE IGNORE ${jobs} old JOIN ${jobs} later ON ${sameTask}
+      SET old.id_job = later.id_job, old.time_submit = LEAST(old.time_submit, later.time_submit - 1)
+      WHERE old.job_db_inx IN (${stale.join()});
+    UPDATE ${steps} SET state = ${CANCELLED}, time_end = time_start WHERE ${open};
     UPDATE ${jobs} SET state = ${REQUEUED}, time_end = GREATEST(time_submit, time_start) WHERE ${open}`);
 }

@@ -20,7 +20,7 @@ import { closeStaleRecords } from './stale-records.ts';
 const STARTING = '/run/mysqld/starting';
 const DATABASE_UNIT = 'role-slurm-database';
 const LOOK_MS = 10_000;
-const RECORDS_MS = 60_000;
+const RECORDS_MS = 20_000;
 
 /**
  * The accounting of SLURM: slurmdbd with its own MariaDB. Other nodes have a dump of the database and the logs of
