@@ -86,9 +86,10 @@ export function createSlurmController(handOver = createHandOver()): Role {
     if (done !== undefined) share = memory;
   };
 
-  const lookAll = async (context: RoleContext, signal: AbortSignal): Promise<void> => {
+  /** @returns whether the next look is urgent */
+  const lookAll = async (context: RoleContext, signal: AbortSignal): Promise<boolean> => {
     // First: after a move there are 20 s for it.
-    await requeueUnsent(context, signal, { triedAtMs: configuration.triedAtMs() });
+    const isUrgent = await requeueUnsent(context, signal, { triedAtMs: configuration.triedAtMs() });
     await submitUnlaunched(context, signal);
     await configuration.follow(context);
     await look(context, signal);
@@ -102,6 +103,7 @@ export function createSlurmController(handOver = createHandOver()): Role {
     }
     unasked &&= await listLeft(context, stateFolder(context), unasked);
     await keepEndedShort(stateFolder(context), () => context.signal(`role-${CONTROLLER}`, 'SIGUSR2'));
+    return isUrgent;
   };
 
   return {
@@ -149,8 +151,10 @@ export function createSlurmController(handOver = createHandOver()): Role {
         const beganMs = clock.monotonicMs();
         await homes.follow(context, nextJob, signal);
         // One command that hangs ends no more than this look.
-        await lookAll(context, signal).catch((error) => expected(error, 'program.'));
-        const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, (clock.monotonicMs() - beganMs) * REST));
+        const isUrgent = await lookAll(context, signal).catch((error) => expected(error, 'program.'));
+        // A look that has waited for a restart of slurmctld was long, too.
+        const earnedMs = isUrgent ? 0 : (clock.monotonicMs() - beganMs) * REST;
+        const restMs = Math.min(LATEST_MS, Math.max(SOONEST_MS, earnedMs));
         await pause.during((resting) => strays.follow(context, restMs, resting), context, signal);
       }
     },

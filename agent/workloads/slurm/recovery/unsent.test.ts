@@ -19,6 +19,7 @@ async function changes(
   lines: readonly string[],
   unseen: readonly unknown[],
   triedAtMs = 0,
+  onEnd = (_isUrgent: boolean) => {},
 ): Promise<readonly string[]> {
   const sent: string[] = [];
   const answers = [...unseen];
@@ -34,7 +35,7 @@ async function changes(
     return '';
   };
   const time = { pause: async () => {}, wallClock: () => new Date(NOW_S * 1_000) };
-  await requeueUnsent(context, new AbortController().signal, { ask, time, triedAtMs });
+  onEnd(await requeueUnsent(context, new AbortController().signal, { ask, time, triedAtMs }));
   return sent;
 }
 
@@ -91,4 +92,11 @@ test('a launch that slurmctld dropped to try settings that it then refused is re
 
 test('a node that misses one question gets it again', async () => {
   assert.equal((await changes([PLAIN], [undefined, ['12'], ['12']])).length, 4);
+});
+
+test('the next look is urgent only while a launch from before the restart runs', async () => {
+  const urgent: boolean[] = [];
+  for (const line of [PLAIN, '23|23|1001|node2|0|1|N/A|', ''])
+    await changes([line], [], 0, (it) => urgent.push(it));
+  assert.deepEqual(urgent, [true, false, false]);
 });

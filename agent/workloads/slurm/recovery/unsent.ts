@@ -22,6 +22,8 @@ const FORMAT = ['JobID', 'JobArrayID', 'StartTime', 'BatchHost', 'Requeue', 'Bat
 const YOUNG_MS = 5 * 60_000;
 /** For a launch that has arrived, and is slow. SLURM itself gives the job up 20 s after its start at the earliest. */
 const SLOW_MS = 5_000;
+/** Each live node has reported by then. */
+const REPORTED_MS = 60_000;
 
 interface Launch {
   /** Its number. */
@@ -48,47 +50,52 @@ interface Options {
 /**
  * Call it again and again; it costs one `squeue` while no job is young.
  *
+ * @returns whether to call it again soon: a node that could not answer may have such a job
  * @throws AgentError `program.timeout`, `program.failed`
  */
 export async function requeueUnsent(
   context: Context,
   signal: AbortSignal,
   options: Options = {},
-): Promise<void> {
+): Promise<boolean> {
   const how = { config: configFile(context.paths), signal, timesInSeconds: true };
   const { triedAtMs = 0, ask = (...argv) => slurm(argv, how), time = clock } = options;
   const look = () => unsent(context, { triedAtMs, ask, time });
-  const first = new Set((await look()).map(({ job }) => job));
-  if (first.size === 0) return;
+  const { unseen, isUrgent } = await look();
+  const first = new Set(unseen.map(({ job }) => job));
+  if (first.size === 0) return isUrgent;
   await time.pause(SLOW_MS, signal);
-  if (signal.aborted) return;
+  if (signal.aborted) return isUrgent;
   const insist = insisting(ask, signal);
-  const dropped = (await look()).filter(({ job }) => first.has(job));
+  const dropped = (await look()).unseen.filter(({ job }) => first.has(job));
   for (const { name, mayRequeue } of dropped) await requeue(name, mayRequeue, insist);
   const names = dropped.map(({ name }) => name);
   await startSoon(names, ask, time, signal);
+  return isUrgent;
 }
 
 /** Launches from before the last stop of slurmctld that their node has certainly not seen. Later ones are SLURM's matter. */
 async function unsent(
   context: Context,
   { triedAtMs, ask, time }: Required<Options>,
-): Promise<readonly Launch[]> {
+): Promise<{ readonly unseen: readonly Launch[]; readonly isUrgent: boolean }> {
   const ageOf = ({ atMs }: Launch) => time.wallClock().getTime() - atMs;
   const shown = await ask('squeue', '--all', '--noheader', '--states=RUNNING', `--Format=${FORMAT}`);
   const young = launchesIn(shown ?? '').filter((it) => ageOf(it) < YOUNG_MS);
-  if (young.length === 0) return [];
+  if (young.length === 0) return { unseen: [], isUrgent: false };
   const [, bootS = 0] =
     /^BOOT_TIME\s*=\s*(\d+)$/m.exec((await ask('scontrol', 'show', 'config')) ?? '') ?? [];
   const stopMs = Math.max(Number(bootS) * 1_000, triedAtMs);
+  const earlier = young.filter(({ atMs }) => atMs <= stopMs);
+  const isUrgent = earlier.length > 0 && time.wallClock().getTime() - stopMs < REPORTED_MS;
   const unseen = allCardsOf(context.view).map(async ({ id, name }) => {
-    const its = young.filter(({ node, atMs }) => node === name && atMs <= stopMs);
+    const its = earlier.filter(({ node }) => node === name);
     if (its.length === 0) return [];
     const ages = its.map((it) => [it.job, ageOf(it)]);
     const jobs = jobNumbers.safeParse(await askPatiently(context, id, UNSEEN_HERE, ages)).data ?? [];
     return its.filter(({ job }) => jobs.includes(job));
   });
-  return (await Promise.all(unseen)).flat();
+  return { unseen: (await Promise.all(unseen)).flat(), isUrgent };
 }
 
 /** Of batch jobs. Only the first part of a heterogeneous one has a script, and its number means all parts. */
