@@ -6,7 +6,7 @@ import { run } from '../../build/host.ts';
 import { AGENT_PATH } from '../../image-layers/agent/layer.ts';
 import { AGENT_STATE } from '../../image-layers/base/state.ts';
 import { settled } from '../cluster/forming.ts';
-import { holderOf } from '../cluster/leadership.ts';
+import { holderOf, leaderOf } from '../cluster/leadership.ts';
 import { slurmCluster } from '../cluster/slurm/cluster.ts';
 import { drained, readLedger, submit } from '../cluster/slurm/ledger.ts';
 import { assertSubmittedAsUsers } from '../cluster/slurm/own-jobs.ts';
@@ -73,6 +73,14 @@ test("a cluster of e3b34e43 gets today's agent and is closed, under jobs, and lo
     };
     assert.equal(await withHashes(), 4);
 
+    // The holder would be a fourth core node.
+    const holder = await holderOf(machines, 'slurm-controller');
+    if ((await holder.agentStatus()).consensus.place !== 'voter') {
+      const { name } = await leaderOf(machines);
+      await first.must(['node-agent', 'role', 'move', 'slurm-controller', name], {
+        timeoutMs: WAIT.deadlineMs,
+      });
+    }
     const long = await submit(first, { prefix: 'long-closing-', count: 4, seconds: 60 });
     const burst = submit(first, { prefix: 'closing-', count: 40, seconds: 1, pauseSeconds: 1.5 });
     await first.must(['node-agent', 'admission', 'close', '--yes']);
