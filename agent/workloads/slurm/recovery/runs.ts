@@ -1,6 +1,6 @@
 /** What the journal of a node says of its batch jobs. Unlike the agent's memory, it has exit codes and outlasts a restart. */
 import * as z from 'zod';
-import { clock } from '../../../base/host.ts';
+import { boottime, clock } from '../../../base/host.ts';
 import { type Entry, entriesMatching } from '../journal.ts';
 
 /** The last run of a job on a node. Times are ms before the answer. */
@@ -45,7 +45,8 @@ export async function runsHere({ sinceMs, untilMs = 0 }: Period): Promise<readon
 /** The jobs that slurmd has launched, and for how many ms before now that list is whole. @throws AgentError `program.timeout` */
 export async function launchesHere(): Promise<{ jobs: readonly string[]; wholeMs: number }> {
   const entries = await entriesMatching('Launching batch| started on ', [
-    '--boot',
+    // --boot fails in the agent's unit, which hides the id of the boot (ProcSubset).
+    `--since=-${Math.floor(boottime.sinceBootMs() / 1_000)}s`,
     '_UID=0',
     'SYSLOG_IDENTIFIER=slurmd',
   ]);
