@@ -42,7 +42,11 @@ interface Start {
 
 /** slurm.conf on the node that holds the controller. An operator's mistake never keeps the queue from running. */
 export interface Configuration {
-  /** Before slurmctld starts: with those settings alone that a slurmctld has taken before. @param patience with it, wait for slurmdbd if that is needed */
+  /**
+   * Before slurmctld starts: with those settings alone that a slurmctld has taken before.
+   *
+   * @param patience with it, wait for slurmdbd if that is needed
+   */
   write(context: RoleContext, start: Start, patience?: AbortSignal): Promise<void>;
   /** Apply the current settings to the running slurmctld, and leave out what it refuses. */
   follow(context: RoleContext): Promise<void>;
