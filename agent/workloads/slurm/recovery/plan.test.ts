@@ -135,6 +135,7 @@ test('tasks that began after the last save are known by the notes of their own u
 });
 
 test('a job that an interrupted recovery has held is released when no node has it', () => {
+  assert.deepEqual(plan([`8 8 PENDING ${STRAY}`, '9 9 PENDING'], '', { runs: [run(8)] }), ['8 is released']);
   assert.deepEqual(plan([`8 8 PENDING ${STRAY}`, '9 9 PENDING'], '', {}), ['8 is released']);
 });
 
